@@ -61,10 +61,10 @@ export function command<FlagSet extends Flags>(definition: CommandDefinition<Fla
 }
 
 /** Creates an error with the usage line and a pointer to --help, in the docker CLI's format. */
-export function usageError(message: string, usage: string, exitCode: number): CliError {
+export function createUsageError(message: string, usage: string, exitCode: number): CliError {
   const helpCommand = ["skein", getCommandName(usage), "--help"].filter((word) => word !== "").join(" ");
-  const seeHelp = `Run '${helpCommand}' for more information`;
-  return new CliError(`${message}\n\nUsage:  skein ${usage}\n\n${seeHelp}`, exitCode);
+  const helpHint = `Run '${helpCommand}' for more information`;
+  return new CliError(`${message}\n\nUsage:  skein ${usage}\n\n${helpHint}`, exitCode);
 }
 
 function checkArgumentCount(
@@ -74,12 +74,12 @@ function checkArgumentCount(
   if (count >= min && count <= max) return;
   const name = `'skein ${getCommandName(usage)}'`;
   const qualifier = min === max ? "" : count < min ? "at least " : "at most ";
-  const bound = count < min ? min : max;
+  const expectedCount = count < min ? min : max;
   const text =
     max === 0
       ? `${name} accepts no arguments`
-      : `${name} requires ${qualifier}${bound} argument${bound === 1 ? "" : "s"}`;
-  throw usageError(`skein: ${text}`, usage, 1);
+      : `${name} requires ${qualifier}${expectedCount} argument${expectedCount === 1 ? "" : "s"}`;
+  throw createUsageError(`skein: ${text}`, usage, 1);
 }
 
 type CommandSignature = Pick<CommandDefinition<Flags>, "arguments" | "usage">;
@@ -91,7 +91,7 @@ function parseCommandFlags<FlagSet extends Flags>(definition: CommandDefinition<
     return parseFlags({ ...definition.flags, help: boolFlag("Print usage", "h") }, argv, definition.stopAtArguments);
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== 125) throw error;
-    throw usageError(error.message, definition.usage, 125);
+    throw createUsageError(error.message, definition.usage, 125);
   }
 }
 

@@ -26,7 +26,7 @@ export const dashboard = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }, values) => {
     await api.get("/version"); // Fail early if the daemon is unreachable.
-    await updateBuild({ terminal, signal });
+    await rebuildDashboardIfNeeded({ terminal, signal });
     const uiDirectory = findUiDirectory();
     if (uiDirectory === undefined) throw new CliError("the dashboard has not been built: run 'npm run build'");
     const open = await openDashboard({
@@ -45,7 +45,7 @@ export const dashboard = command({
 /**
  * If the CLI is running from a git clone, builds the dashboard UI when the build is missing or older than the sources.
  */
-async function updateBuild({ terminal, signal }: Pick<Context, "terminal" | "signal">): Promise<void> {
+async function rebuildDashboardIfNeeded({ terminal, signal }: Pick<Context, "terminal" | "signal">): Promise<void> {
   const root = fileURLToPath(new URL("../", import.meta.url));
   if (!isBuildOutdated(root)) return;
   terminal.warn("Building the dashboard from source. This takes a few seconds.\n");

@@ -122,7 +122,7 @@ type FlagConsumer = (name: string, displayName: string, inlineValue: string | un
 
 function parseLongFlag(flags: Flags, arg: string, consumeFlag: FlagConsumer): void {
   const [, name = "", inlineValue] = /^--([^=]*)(?:=([\s\S]*))?$/.exec(arg) ?? [];
-  if (!Object.hasOwn(flags, name)) throw unknownFlagError(`unknown flag: --${name}`, name, flags);
+  if (!Object.hasOwn(flags, name)) throw createUnknownFlagError(`unknown flag: --${name}`, name, flags);
   consumeFlag(name, `--${name}`, inlineValue);
 }
 
@@ -133,7 +133,7 @@ function parseShortFlags(flags: Flags, arg: string, consumeFlag: FlagConsumer): 
     const letter = letters.slice(0, 1);
     const flagEntry = Object.entries(flags).find(([, flag]) => flag.short === letter);
     if (flagEntry === undefined)
-      throw unknownFlagError(`unknown shorthand flag: '${letter}' in ${arg}`, letters, flags);
+      throw createUnknownFlagError(`unknown shorthand flag: '${letter}' in ${arg}`, letters, flags);
     const [name, flag] = flagEntry;
     letters = letters.slice(1);
     const inlineValue = letters === "" ? undefined : letters.replace(/^=/, "");
@@ -154,7 +154,7 @@ function readFlag(flag: Flag<unknown>, input: { input: string; name: string; bef
   }
 }
 
-function unknownFlagError(message: string, name: string, flags: Flags): CliError {
+function createUnknownFlagError(message: string, name: string, flags: Flags): CliError {
   const suggestion = findClosestWord(name, Object.keys(flags));
   return new CliError(suggestion === undefined ? message : `${message} (did you mean --${suggestion}?)`, 125);
 }

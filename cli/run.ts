@@ -1,7 +1,7 @@
 import { version } from "../base/version.ts";
 import { chooseEndpoint, type Endpoint } from "./api/endpoint.ts";
 import type { OutageOptions } from "./api/outage.ts";
-import { type Context, usageError } from "./command.ts";
+import { type Context, createUsageError } from "./command.ts";
 import { type CommandEntry, type CommandGroup, commands, isGroup } from "./commands.ts";
 import { CliError } from "./error.ts";
 import { boolFlag, type FlagValues, parseFlags, stringFlag } from "./flag.ts";
@@ -80,7 +80,7 @@ function parseGlobalOptions(argv: readonly string[]) {
     return parseFlags(globalFlags, argv, true);
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== 125) throw error;
-    throw usageError(error.message, "[OPTIONS] COMMAND", 125);
+    throw createUsageError(error.message, "[OPTIONS] COMMAND", 125);
   }
 }
 

@@ -69,8 +69,8 @@ function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Lis
     },
     table: "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
     rows: namedTasks.map(({ task, name }, index) => {
-      const isOlder = options.isTable && namedTasks[index - 1]?.name === name;
-      return toRow(task, isOlder ? ` \\_ ${name}` : name, options);
+      const isOlderTaskOfSlot = options.isTable && namedTasks[index - 1]?.name === name;
+      return toRow(task, isOlderTaskOfSlot ? ` \\_ ${name}` : name, options);
     }),
   };
 }
@@ -100,9 +100,9 @@ function toRow(task: Task, name: string, options: TaskListOptions): Row {
   const error = task.Status.Err ?? "";
   const truncatedError = options.isTruncated ? truncate(error, maxErrorWidth) : error;
   const image = task.Spec.ContainerSpec?.Image ?? "";
-  const since = formatApproximateDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
+  const timeInState = formatApproximateDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
   return {
-    CurrentState: `${capitalize(task.Status.State)} ${since} ago`,
+    CurrentState: `${capitalize(task.Status.State)} ${timeInState} ago`,
     DesiredState: capitalize(task.DesiredState),
     Error: truncatedError === "" ? "" : `"${truncatedError}"`,
     ID: options.isTruncated ? shortId(task.ID) : task.ID,

@@ -15,7 +15,7 @@ import { truncate } from "./text/table.ts";
 /** An engine takes two seconds to measure a container, so stats requests run concurrently. */
 const maxConcurrentStatsRequests = 64;
 /** The refresh interval. Without this delay, the refresh loop would spin when there are no running tasks to measure. */
-const refreshMs = 2_000;
+const refreshIntervalMs = 2_000;
 
 export const top = command({
   usage: "top [OPTIONS] [SERVICE...]",
@@ -45,7 +45,7 @@ export const top = command({
         .trimEnd()
         .split("\n");
       redraw(lines.slice(0, terminal.height - 1).map((line) => truncate(line, terminal.width - 1)));
-      await delay(refreshMs, undefined, { signal });
+      await delay(refreshIntervalMs, undefined, { signal });
     }
   },
 });
@@ -132,11 +132,11 @@ async function fetchCollectedUsage(
 }
 
 /** The relevant fields of `GET /containers/{id}/stats`. The values are missing after the container exits. */
-interface Stats {
+interface ContainerStats {
   readonly read: string;
   readonly preread: string;
   readonly cpu_stats: { readonly cpu_usage: { readonly total_usage: number } };
-  readonly precpu_stats: Stats["cpu_stats"];
+  readonly precpu_stats: ContainerStats["cpu_stats"];
   readonly memory_stats: {
     readonly usage?: number;
     readonly limit?: number;
@@ -146,7 +146,7 @@ interface Stats {
 
 async function fetchContainerUsage(api: Context["api"], container: string): Promise<TaskUsageRow["used"]> {
   try {
-    const stats = await api.get<Stats>(`/containers/${container}/stats`, { stream: "false" });
+    const stats = await api.get<ContainerStats>(`/containers/${container}/stats`, { stream: "false" });
     const { usage, limit = 0, stats: memoryStats = {} } = stats.memory_stats;
     const nanos = stats.cpu_stats.cpu_usage.total_usage - stats.precpu_stats.cpu_usage.total_usage;
     const ms = Date.parse(stats.read) - Date.parse(stats.preread);

@@ -124,7 +124,9 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
   if (values["version"] === true) return { kind: "say", text: `Skein version ${version}\n` };
   if (values["install-systemd"] === true) {
     if (argv.length === 1) return { kind: "install-systemd" };
-    throw badRequest("--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind");
+    throw createBadRequestError(
+      "--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind",
+    );
   }
   const resolve = (flag: Flag): ResolvedFlag => resolveFlag(flag, values[flag.name], environment);
   const flagValue = ({ name }: Flag): { source: string; values: readonly string[] } => {
@@ -174,16 +176,16 @@ interface ResolvedFlag {
   readonly example: string;
 }
 
-function resolveFlag({ name, defaultValue }: Flag, flagValue: Value, environment: Environment): ResolvedFlag {
+function resolveFlag({ name, defaultValue }: Flag, flagValue: RawFlagValue, environment: Environment): ResolvedFlag {
   const example = defaultValue || exampleMetricsAddress;
   if (typeof flagValue === "string") return { source: `--${name}`, value: flagValue, example };
   const variable = toEnvironmentName(name);
   return { source: variable, value: environment[variable] ?? defaultValue, example };
 }
 
-type Value = string | boolean | (string | boolean)[] | undefined;
+type RawFlagValue = string | boolean | (string | boolean)[] | undefined;
 
-function readArguments(argv: readonly string[]): Readonly<Record<string, Value>> {
+function readArguments(argv: readonly string[]): Readonly<Record<string, RawFlagValue>> {
   const actionFlags = { clear: { type: "boolean" }, version: { type: "boolean" } } as const;
   const booleanFlags = {
     ...actionFlags,
@@ -201,25 +203,26 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   try {
     return parseArgs({ args, options: { ...options, ...booleanFlags, host }, strict: true }).values;
   } catch (error) {
-    throw badRequest(`${error instanceof Error ? error.message : String(error)}\nSee: skeind --help`);
+    throw createBadRequestError(`${error instanceof Error ? error.message : String(error)}\nSee: skeind --help`);
   }
 }
 
 function parsePath({ source, value }: ResolvedFlag): string {
-  if (!value.startsWith("/")) throw badRequest(`${source}: "${value}" must be an absolute path`);
+  if (!value.startsWith("/")) throw createBadRequestError(`${source}: "${value}" must be an absolute path`);
   return value;
 }
 
 function parseLogLevel({ source, value }: ResolvedFlag): LogLevel {
   const logLevel = logLevels.find((level) => level === value);
-  if (logLevel === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
+  if (logLevel === undefined)
+    throw createBadRequestError(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
   return logLevel;
 }
 
 function parseListenAddress({ source, value, example }: ResolvedFlag): string {
   const { host, port } = splitHostPort(value);
   if (isIP(host) === 0 || port === undefined || port > 65_535) {
-    throw badRequest(`${source}: "${value}" must be an IP address and a port, such as ${example}`);
+    throw createBadRequestError(`${source}: "${value}" must be an IP address and a port, such as ${example}`);
   }
   return value;
 }
@@ -228,7 +231,7 @@ function toEnvironmentName(name: string): string {
   return `SKEIND_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-function badRequest(reason: string): SkeinError {
+function createBadRequestError(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }
 

@@ -16,7 +16,7 @@ const checkIntervalMs = 15_000;
  * V8's memory saver mode stays on for this many checks, which must be long enough for V8's memory reducer to run. The
  * reducer decides every eight seconds whether to run, and then performs two garbage collections.
  */
-const memorySaverCheckCount = 2;
+const memorySaverDurationInChecks = 2;
 /**
  * Memory is released only after this many consecutive idle checks. Releasing it earlier would be wasteful: cluster
  * changes come in bursts, and the first change after a release takes 25% more CPU time.
@@ -42,7 +42,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
       // The first release needs only one idle check, so that memory left over from startup is freed promptly.
       if (idleChecks < (bytesAfterLastRelease === 0 ? 1 : minIdleChecks)) return;
       if (memory.residentBytes() <= bytesAfterLastRelease * maxGrowthRatio) return;
-      memorySaverChecksLeft = memorySaverCheckCount;
+      memorySaverChecksLeft = memorySaverDurationInChecks;
       memory.setSaverMode(true);
       return;
     }

@@ -15,19 +15,19 @@ const activatedSocket = new ActivatedSocket(process.env, process.pid);
 
 /** The entry point of `skeind`. The components are created in start.ts. */
 async function main(): Promise<void> {
-  const parsed = parseFlags(process.argv.slice(2), process.env);
-  if (parsed.kind === "say") {
-    process.stdout.write(parsed.text);
+  const parsedFlags = parseFlags(process.argv.slice(2), process.env);
+  if (parsedFlags.kind === "say") {
+    process.stdout.write(parsedFlags.text);
     return;
   }
   checkPlatform(process);
-  if (parsed.kind === "install-systemd") {
+  if (parsedFlags.kind === "install-systemd") {
     const { installSystemdUnits } = await import("./install/systemd.ts");
     // The entry point is ROOT/daemon/main.ts, or main.cjs in a build.
     installSystemdUnits(dirname(dirname(process.argv[1] ?? "")), (line) => process.stdout.write(`${line}\n`));
     return;
   }
-  const { settings } = parsed;
+  const { settings } = parsedFlags;
   const log = createLogger({ level: settings.logLevel, now: Date.now, print: (line) => process.stdout.write(line) });
   for (const variable of findUnknownVariables(process.env))
     log.warn("ignoring unknown environment variable", { variable });
@@ -35,7 +35,7 @@ async function main(): Promise<void> {
   process.on("uncaughtException", onFatalError);
   process.on("unhandledRejection", onFatalError);
   configureGarbageCollector();
-  if (parsed.kind === "standby-dns") {
+  if (parsedFlags.kind === "standby-dns") {
     const { serveStandbyDns } = await import("./standby-dns.ts");
     await serveStandbyDns(settings, log);
     return;
@@ -45,7 +45,7 @@ async function main(): Promise<void> {
   enableCompileCache(join(settings.stateDir, "cache"));
   // These modules are imported dynamically so that they use the compile cache. Static imports would be compiled before
   // the cache is enabled.
-  if (parsed.kind === "clear") {
+  if (parsedFlags.kind === "clear") {
     const { clearHost } = await import("./clear.ts");
     await clearHost(settings, log);
     return;

@@ -158,12 +158,12 @@ type Tls = NonNullable<NodeDescription["tls"]>;
  * description is rebuilt every few seconds.
  */
 export function createTlsReader(): (root: string) => Promise<Tls> {
-  let cached: { readonly root: string; readonly tls: Tls } | undefined;
+  let cachedTls: { readonly root: string; readonly tls: Tls } | undefined;
   return async (root) => {
-    if (cached?.root === root) return cached.tls;
+    if (cachedTls?.root === root) return cachedTls.tls;
     // Imported lazily, because it loads the DER parser.
     const { describeTls } = await import("../manager/ca/io/certificate.ts");
-    cached = { root, tls: describeTls(root) };
-    return cached.tls;
+    cachedTls = { root, tls: describeTls(root) };
+    return cachedTls.tls;
   };
 }

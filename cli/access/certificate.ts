@@ -9,7 +9,7 @@ export interface ClientCertificate {
   readonly digest: string;
 }
 
-interface Validity {
+interface ValidityPeriod {
   readonly notBefore: number;
   /** Undefined if the certificate never expires. */
   readonly notAfter: number | undefined;
@@ -19,7 +19,7 @@ interface Validity {
  * Generates a key and a self-signed certificate. Managers trust the public key directly, so the certificate needs no CA
  * signature, and its validity dates are only informational.
  */
-export function createClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
+export function createClientCertificate(name: string, { notBefore, notAfter }: ValidityPeriod): ClientCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const spki = publicKey.export({ type: "spki", format: "der" });
   const subject = encodeDer(
@@ -65,8 +65,8 @@ const tag = {
 function encodeDer(type: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.of(type, ...size), content]);
+  const encodedLength = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  return Buffer.concat([Buffer.of(type, ...encodedLength), content]);
 }
 
 const commonName = encodeDer(tag.oid, Buffer.from("550403", "hex")); // 2.5.4.3

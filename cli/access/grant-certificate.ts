@@ -79,9 +79,9 @@ export async function loadCaCertificate({ api, directory }: Context, file: strin
 /** Extracts only the certificates, because the file may also contain comments or a private key. */
 function readCertificates(path: string): string {
   const text = readFileIfExists(path) ?? "";
-  const blocks = text.match(/-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g);
-  if (blocks === null) throw new CliError(`invalid --ca: no PEM certificate found in ${path}`);
-  return `${blocks.join("\n")}\n`;
+  const pemBlocks = text.match(/-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g);
+  if (pemBlocks === null) throw new CliError(`invalid --ca: no PEM certificate found in ${path}`);
+  return `${pemBlocks.join("\n")}\n`;
 }
 
 function buildArchive({ name, hosts: [host] }: GrantRequest, files: ClientFiles): Buffer {

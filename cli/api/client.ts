@@ -102,7 +102,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
         // Discard the cached capabilities, because the next connection may reach a manager that runs a different
         // version.
         if (!(error instanceof ApiError)) capabilities = undefined;
-        if (transport.managers.length === 1 || !isRejectedByThisManager(error)) throw error;
+        if (transport.managers.length === 1 || !canRetryOnAnotherManager(error)) throw error;
         transport.failOver(agent);
         if (attempt === transport.managers.length || options.upload !== undefined) throw error;
       }
@@ -194,7 +194,7 @@ function requireSingleHost(hosts: readonly SshAddress[], method: string, path: s
 }
 
 /** Whether this manager rejected the request without applying it, and another manager might accept the request. */
-function isRejectedByThisManager(error: unknown): boolean {
+function canRetryOnAnotherManager(error: unknown): boolean {
   return (
     error instanceof CliError &&
     /^Error response from daemon: (?:The swarm does not have a leader|This node is not a swarm manager)/.test(
@@ -245,7 +245,7 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
   };
   const address = endpoint.kind === "tcp" ? { host: endpoint.host, port: endpoint.port } : {};
   return new Promise((resolve, reject) => {
-    const call: ClientRequest = request(
+    const clientRequest: ClientRequest = request(
       {
         ...address,
         method,
@@ -256,24 +256,26 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
       },
       resolve,
     );
-    call.on("error", (error: NodeJS.ErrnoException) => {
+    clientRequest.on("error", (error: NodeJS.ErrnoException) => {
       if (options.signal?.aborted === true || error instanceof CliError) reject(error);
       else void toConnectionError(endpoint, error).then(reject);
     });
-    if (options.upload === undefined) call.end(body);
-    else sendUpload(options.upload, call, reject);
+    if (options.upload === undefined) clientRequest.end(body);
+    else sendUpload(options.upload, clientRequest, reject);
   });
 }
 
-function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: CliError) => void): void {
+function sendUpload(upload: Readable, clientRequest: ClientRequest, reject: (failure: CliError) => void): void {
   upload.on("error", (error) => {
     reject(new CliError(`failed to read the file to upload: ${error.message}`));
-    call.destroy();
+    clientRequest.destroy();
   });
   // Close the socket after the response. The daemon keeps the connection open, which would prevent this process from
   // exiting.
-  call.once("socket", (socket) => call.once("response", (response) => response.once("end", () => socket.destroy())));
-  upload.pipe(call);
+  clientRequest.once("socket", (socket) =>
+    clientRequest.once("response", (response) => response.once("end", () => socket.destroy())),
+  );
+  upload.pipe(clientRequest);
 }
 
 function getAuthHeaders(endpoint: Endpoint): Record<string, string> {
@@ -309,8 +311,8 @@ function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" 
 }
 
 async function toConnectionError(endpoint: Endpoint, error: NodeJS.ErrnoException): Promise<CliError> {
-  const isUntrusted = endpoint.kind === "tcp" && error.message.includes("certificate");
-  const notice = isUntrusted ? await readCertificateNotice(endpoint) : undefined;
+  const isCertificateError = endpoint.kind === "tcp" && error.message.includes("certificate");
+  const notice = isCertificateError ? await readCertificateNotice(endpoint) : undefined;
   const reason =
     notice === undefined
       ? describeConnectionError(endpoint, error)

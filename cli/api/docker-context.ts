@@ -10,7 +10,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export const managersKey = "SkeinManagers";
 
 /** The endpoint fields in the meta.json file of a Docker context. */
-interface Metadata {
+interface ContextMetadata {
   readonly Metadata?: { readonly [managersKey]?: unknown };
   readonly Endpoints?: { readonly docker?: { readonly Host?: string; readonly SkipTLSVerify?: boolean } };
 }
@@ -53,7 +53,7 @@ export function readContextEndpoint(
  * If the context has an SSH address without a socket path, it was created for a Docker Engine. On a swarm node, the CLI
  * ignores such a context and uses the local skeind.
  */
-export function isSwarmContext(name: string, environment: Environment, isNode: boolean): boolean {
+export function mayBeSwarmContext(name: string, environment: Environment, isNode: boolean): boolean {
   const { host } = readContextEndpoint(name, environment);
   if (!host.startsWith("ssh://")) return host.startsWith("tcp://");
   return /^ssh:\/\/[^/]*\/./.test(host) ? !host.endsWith("/docker.sock") : !isNode;
@@ -65,15 +65,15 @@ export function findCurrentSwarmContext(environment: Environment): string | unde
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
     // The cast follows the format of Docker's config.json.
     const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string };
-    return name && isSwarmContext(name, environment, false) ? name : undefined;
+    return name && mayBeSwarmContext(name, environment, false) ? name : undefined;
   } catch {
     return undefined; // Ignore the error. Commands that do not need a daemon must work even if Docker's config files are invalid.
   }
 }
 
-function parseMetadata(text: string, name: string): Metadata {
+function parseMetadata(text: string, name: string): ContextMetadata {
   try {
-    return JSON.parse(text) as Metadata; // The cast follows Docker's file format. Unknown keys are ignored.
+    return JSON.parse(text) as ContextMetadata; // The cast follows Docker's file format. Unknown keys are ignored.
   } catch {
     throw new CliError(`the metadata of context "${name}" is not valid JSON: import the context again`);
   }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { CliError } from "../error.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import type { SshTransport } from "../ssh/transport.ts";
-import { findCurrentSwarmContext, isSwarmContext, readContextEndpoint } from "./docker-context.ts";
+import { findCurrentSwarmContext, mayBeSwarmContext, readContextEndpoint } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 
 export type Endpoint = SocketEndpoint | SshEndpoint;
@@ -65,8 +65,8 @@ export function chooseEndpoint(
   const context = flags.context ?? (configuredHost ? defaultContext : findImplicitContext(environment, isNode));
   const endpoint =
     context === defaultContext
-      ? endpointFromHost(configuredHost || defaultEndpoint, environment, flags)
-      : endpointFromContext(context, environment);
+      ? resolveHostEndpoint(configuredHost || defaultEndpoint, environment, flags)
+      : resolveContextEndpoint(context, environment);
   const token = environment["SKEIN_TOKEN"] ?? "";
   if (endpoint.kind !== "tcp" || token === "") return endpoint;
   if (endpoint.tls !== undefined || isLoopback(endpoint.host)) return { ...endpoint, token };
@@ -83,7 +83,7 @@ export function chooseEndpoint(
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configuredHost = environment["DOCKER_CONTEXT"] ?? "";
   if (configuredHost !== "")
-    return configuredHost !== defaultContext && isSwarmContext(configuredHost, environment, isNode())
+    return configuredHost !== defaultContext && mayBeSwarmContext(configuredHost, environment, isNode())
       ? configuredHost
       : defaultContext;
   return (isNode() ? undefined : findCurrentSwarmContext(environment)) ?? defaultContext;
@@ -97,7 +97,11 @@ function hasSkeind(): boolean {
   return existsSync(localSocket) || existsSync("/var/lib/skein");
 }
 
-function endpointFromHost(text: string, environment: Environment, flags: ConnectionFlags): SocketEndpoint | SshTarget {
+function resolveHostEndpoint(
+  text: string,
+  environment: Environment,
+  flags: ConnectionFlags,
+): SocketEndpoint | SshTarget {
   if (text.startsWith("ssh://")) return { kind: "ssh", text, managers: [parseSshAddress(text)] };
   const isTls = flags.tlsverify ?? (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const endpoint = parseEndpoint(text, isTls);
@@ -106,7 +110,7 @@ function endpointFromHost(text: string, environment: Environment, flags: Connect
   return { ...endpoint, tls: () => readTls(flags, environment) };
 }
 
-function endpointFromContext(context: string, environment: Environment): SocketEndpoint | SshTarget {
+function resolveContextEndpoint(context: string, environment: Environment): SocketEndpoint | SshTarget {
   const { host: text, tls, otherHosts = [] } = readContextEndpoint(context, environment);
   if (text.startsWith("ssh://"))
     return { kind: "ssh", text, managers: [text, ...otherHosts].map(parseSshAddress), contextName: context };
@@ -116,8 +120,8 @@ function endpointFromContext(context: string, environment: Environment): SocketE
 
 /** Parses unix:///path/to.sock, tcp://host:2375 or http://host:2375. With TLS, the default port is 2376. */
 function parseEndpoint(text: string, isTls: boolean): SocketEndpoint {
-  const unix = /^unix:\/\/(.+)$/.exec(text);
-  if (unix?.[1] !== undefined) return { kind: "unix", path: unix[1], text };
+  const unixSocketMatch = /^unix:\/\/(.+)$/.exec(text);
+  if (unixSocketMatch?.[1] !== undefined) return { kind: "unix", path: unixSocketMatch[1], text };
   const tcp = /^(?:tcp|http):\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(text);
   if (tcp?.[1] === undefined) {
     throw new CliError(

@@ -3,7 +3,7 @@ import { isImageReference, withTag } from "../text/image.ts";
 import { type Api, ApiError } from "./client.ts";
 import type { Placement, TaskSpec } from "./service-spec.ts";
 
-interface Distribution {
+interface DistributionInspectResponse {
   readonly Descriptor?: { readonly digest?: string };
   readonly Platforms?: readonly { readonly architecture?: string; readonly os?: string }[] | null;
 }
@@ -11,7 +11,7 @@ interface Distribution {
 export interface PinnedImage {
   /** The image name, including its digest. */
   readonly reference: string;
-  readonly platforms: NonNullable<Distribution["Platforms"]>;
+  readonly platforms: NonNullable<DistributionInspectResponse["Platforms"]>;
 }
 
 export interface PinResult {
@@ -62,10 +62,10 @@ async function inspectDistribution(
   image: string,
   auth: string | undefined,
   stack: string | undefined,
-): Promise<Distribution | ApiError | undefined> {
+): Promise<DistributionInspectResponse | ApiError | undefined> {
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
   try {
-    return await api.get<Distribution>(`/distribution/${image}/json`, { stack }, headers);
+    return await api.get<DistributionInspectResponse>(`/distribution/${image}/json`, { stack }, headers);
   } catch (error) {
     if (error instanceof ApiError) return error;
     throw error;

@@ -40,7 +40,11 @@ export async function getRegistryAuthHeader(image: string, environment: Environm
 
 async function findCredentials(registry: string, environment: Environment): Promise<Credentials> {
   const variable = "DOCKER_AUTH_CONFIG";
-  const credentialsFromVariable = findInAuths(parseConfig(environment[variable] ?? "", variable), registry, variable);
+  const credentialsFromVariable = findStoredCredentials(
+    parseConfig(environment[variable] ?? "", variable),
+    registry,
+    variable,
+  );
   if (credentialsFromVariable !== undefined) return credentialsFromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
@@ -49,7 +53,7 @@ async function findCredentials(registry: string, environment: Environment): Prom
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
   return helper === ""
-    ? (findInAuths(config, registry, file) ?? {})
+    ? (findStoredCredentials(config, registry, file) ?? {})
     : runCredentialHelper(helper, registry, environment);
 }
 
@@ -76,7 +80,7 @@ function parseConfig(content: string, source: string): DockerConfig {
  * Finds a registry's credentials in `auths`, whose keys can be URLs such as `https://registry.example/v1/`. An exact
  * match takes precedence over a match by host.
  */
-function findInAuths({ auths }: DockerConfig, registry: string, source: string): Credentials | undefined {
+function findStoredCredentials({ auths }: DockerConfig, registry: string, source: string): Credentials | undefined {
   const getHost = (key: string): string => key.replace(/^\w+:\/\//, "").split("/", 1)[0] ?? "";
   const entries = Object.entries(auths ?? {});
   const [key, entry] =

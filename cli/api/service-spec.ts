@@ -48,7 +48,7 @@ export type Healthcheck = RequestForm<stored.Healthcheck>;
 export type Mount = RequestForm<stored.Mount> & { readonly ImageOptions?: { readonly Subpath?: string } };
 
 /** Fills in the credential spec fields that the docker CLI always sends. */
-export function completeCredentialSpec(input: CredentialSpec): CredentialSpec {
+export function withCredentialSpecDefaults(input: CredentialSpec): CredentialSpec {
   return { Config: input.Config ?? "", File: input.File ?? "", Registry: input.Registry ?? "" };
 }
 
@@ -64,6 +64,6 @@ export function omitEmpty<Fields extends object>(fields: AllowUndefined<Fields>)
 }
 
 /** Returns undefined for an empty map, which would otherwise be sent as {}. */
-export function nonEmptyLabels(labels: Labels | undefined): Labels | undefined {
+export function omitEmptyLabels(labels: Labels | undefined): Labels | undefined {
   return labels === undefined || Object.keys(labels).length === 0 ? undefined : labels;
 }

@@ -1,5 +1,5 @@
 import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
-import { command, usageError } from "../command.ts";
+import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
@@ -30,7 +30,7 @@ export const list = command({
   run: async ({ api, terminal, now }, values, [service]) => {
     const { cluster = false, target } = values;
     if (cluster && (service !== undefined || target === undefined))
-      throw usageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
+      throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
     if (cluster || service !== undefined) {
       const query = { service, target, cluster: cluster ? "true" : undefined };
       const backups = await api.get<readonly BackupSummary[]>("/skein/v1/backups/snapshots", query);

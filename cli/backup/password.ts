@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { command, usageError } from "../command.ts";
+import { command, createUsageError } from "../command.ts";
 import { CliError } from "../error.ts";
 import { stringFlag } from "../flag.ts";
 import { readKeyFile } from "../swarm/backup-key.ts";
@@ -20,7 +20,7 @@ export const password = command({
   flags: { "key-file": stringFlag("File containing the backup target's encryption key (AGE-SECRET-KEY-…) (required)") },
   arguments: { min: 1, max: 1 },
   run: async ({ terminal, directory }, { "key-file": keyFile }, [repository = ""]) => {
-    if (keyFile === undefined) throw usageError("skein: the flag --key-file is required", usage, 1);
+    if (keyFile === undefined) throw createUsageError("skein: the flag --key-file is required", usage, 1);
     if (!/^(cluster|(stacks|services)\/[^/]+)$/.test(repository))
       throw new CliError(`invalid repository "${repository}": specify stacks/STACK, services/SERVICE or cluster`);
     terminal.printLine(createHmac("sha256", readTargetKey(keyFile, directory)).update(repository).digest("hex"));

@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import type { Service } from "../../model/api/responses.ts";
 import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
-import { type Context, command, usageError } from "../command.ts";
+import { type Context, command, createUsageError } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
 import { waitForServices } from "../service/wait.ts";
@@ -58,7 +58,8 @@ export const recover = command({
   },
   arguments: { min: 1, max: 1 },
   run: (context, values, [service = ""]) => {
-    if (values["from-backup"] !== true) throw usageError("skein: the flag --from-backup is required", recoverUsage, 1);
+    if (values["from-backup"] !== true)
+      throw createUsageError("skein: the flag --from-backup is required", recoverUsage, 1);
     const request = { ...toRunRequest(values), ...optionalField("Node", values.node) };
     return restoreService(context, { service, action: "recover", request }, values);
   },

@@ -1,5 +1,5 @@
 import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
-import { type Context, command, usageError } from "../command.ts";
+import { type Context, command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag, uintFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
 import { optionalField } from "../text/strings.ts";
@@ -41,7 +41,7 @@ export const run = command({
         values,
       );
     if (cluster !== true || target === undefined || (service ?? slot) !== undefined)
-      throw usageError("skein: specify either a service, or both --cluster and --target", runUsage, 1);
+      throw createUsageError("skein: specify either a service, or both --cluster and --target", runUsage, 1);
     const { Runs, Warnings } = await context.api.post<RunResponse>(
       `/skein/v1/backups/targets/${encodeURIComponent(target)}/backup`,
     );

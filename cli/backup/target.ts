@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
 import { ApiError } from "../api/client.ts";
-import { type Context, command, usageError } from "../command.ts";
+import { type Context, command, createUsageError } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
@@ -110,7 +110,7 @@ export const update = command({
   run: async (context, values, [name = ""]) => {
     const body: TargetRequest = { ...readSettings(values, context), ...optionalField("URL", values.url) };
     if (Object.keys(body).length === 0)
-      throw usageError("skein: specify at least one setting to change", updateUsage, 1);
+      throw createUsageError("skein: specify at least one setting to change", updateUsage, 1);
     const { Warnings } = await context.api.post<{ readonly Warnings: readonly string[] }>(
       `${path}/${encodeURIComponent(name)}/update`,
       { body },
@@ -174,7 +174,7 @@ export const remove = command({
 });
 
 function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Context): TargetRequest {
-  const read = (flag: "secret-key-file" | "ca-cert" | "ssh-key" | "known-hosts"): string | undefined => {
+  const readFlagFile = (flag: "secret-key-file" | "ca-cert" | "ssh-key" | "known-hosts"): string | undefined => {
     const file = values[flag];
     try {
       return file && readFileLimited(resolve(directory, file), file).toString().trim();
@@ -184,11 +184,11 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
   };
   const credentials = {
     ...optionalField("AccessKeyId", values["access-key-id"]),
-    ...optionalField("SecretAccessKey", read("secret-key-file")),
+    ...optionalField("SecretAccessKey", readFlagFile("secret-key-file")),
     ...optionalField("Region", values.region),
-    ...optionalField("CaCertificate", read("ca-cert")),
-    ...optionalField("SshKey", read("ssh-key")),
-    ...optionalField("KnownHosts", read("known-hosts")),
+    ...optionalField("CaCertificate", readFlagFile("ca-cert")),
+    ...optionalField("SshKey", readFlagFile("ssh-key")),
+    ...optionalField("KnownHosts", readFlagFile("known-hosts")),
   };
   return {
     ...(Object.keys(credentials).length > 0 && { Credentials: credentials }),

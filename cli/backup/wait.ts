@@ -8,7 +8,7 @@ import { formatBytes } from "../text/size.ts";
 import { truncate } from "../text/table.ts";
 
 export const runsPath = "/skein/v1/backups/runs";
-const pollMs = 250;
+const pollIntervalMs = 250;
 
 export const runFlags = {
   detach: boolFlag("Print the run IDs and exit instead of waiting", "d"),
@@ -34,18 +34,18 @@ export async function waitForRuns(
   try {
     for (;;) {
       for (const id of ids.filter(isPending)) {
-        const before = runs.get(id);
+        const previousRunState = runs.get(id);
         const run = await api.get<RunSummary>(`${runsPath}/${id}`);
         runs.set(id, run);
-        const isNewStep = isPending(id) && run.Message !== undefined && run.Message !== before?.Message;
+        const isNewStep = isPending(id) && run.Message !== undefined && run.Message !== previousRunState?.Message;
         if (quiet !== true && !terminal.isInteractive && isNewStep)
           terminal.printLine(`${formatRunTarget(run)}: ${run.Message}`);
       }
-      const pending = [...runs.values()].filter(({ ID }) => isPending(ID));
+      const pendingRuns = [...runs.values()].filter(({ ID }) => isPending(ID));
       if (quiet !== true && terminal.isInteractive)
-        redraw(pending.map((run) => truncate(escapeLine(formatProgress(run)), terminal.width - 1)));
-      if (pending.length === 0) break;
-      await setTimeout(pollMs, undefined, { signal });
+        redraw(pendingRuns.map((run) => truncate(escapeLine(formatProgress(run)), terminal.width - 1)));
+      if (pendingRuns.length === 0) break;
+      await setTimeout(pollIntervalMs, undefined, { signal });
     }
   } catch (error) {
     terminal.warn(
@@ -81,8 +81,9 @@ function formatResult(run: RunSummary): string {
     Kind === "backup"
       ? `backup ${ID} is complete`
       : `backup ${Backup} was ${Kind === "verify" ? "verified" : "restored"} on ${Hostname}`;
-  const previous = PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
-  return `${formatRunTarget(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previous}`;
+  const previousDataNote =
+    PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
+  return `${formatRunTarget(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previousDataNote}`;
 }
 
 export function formatDowntime(ms: number): string {

@@ -26,9 +26,9 @@ interface BuildTarget {
 export function toBuildCommand(section: Build, target: BuildTarget): BuildCommand {
   const { context = ".", dockerfile, dockerfile_inline: inline } = section;
   const file = dockerfile === undefined || isRemoteContext(context) ? dockerfile : resolve(context, dockerfile);
-  const secrets = toSecrets(section, target.secrets);
+  const secrets = toBuildSecretOptions(section, target.secrets);
   const buildKitArgs = [
-    ...toFlags("build-context", toAssignments(section.additional_contexts)),
+    ...toFlags("build-context", toKeyValueStrings(section.additional_contexts)),
     ...toFlags("cache-to", section.cache_to),
     ...toFlags("no-cache-filter", section.no_cache_filter),
     ...toFlags("allow", [...(section.entitlements ?? []), ...(section.privileged ? ["security.insecure"] : [])]),
@@ -42,8 +42,8 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
     ...toFlags("platform", [target.platform]),
     ...toFlags("file", [inline === undefined ? file : "-"]),
     ...toFlags("target", [section.target]),
-    ...toFlags("build-arg", toAssignments(section.args)),
-    ...toFlags("label", toAssignments(section.labels)),
+    ...toFlags("build-arg", toKeyValueStrings(section.args)),
+    ...toFlags("label", toKeyValueStrings(section.labels)),
     ...toFlags("cache-from", section.cache_from),
     ...toFlags("network", [section.network]),
     ...toFlags("add-host", section.extra_hosts),
@@ -70,7 +70,7 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
 }
 
 /** Passes each secret's value in an environment variable, because other users can read a process's arguments. */
-function toSecrets({ secrets: uses = [] }: Build, secrets: Compose["secrets"]) {
+function toBuildSecretOptions({ secrets: uses = [] }: Build, secrets: Compose["secrets"]) {
   const environment: Record<string, string | undefined> = {};
   const options = uses.map(({ source = "", target = source }, index) => {
     const { file, value } = secrets?.[source] ?? {};
@@ -90,6 +90,6 @@ function toFlags(name: string, values: readonly (string | undefined)[] = []): re
 }
 
 /** Leaves out entries without a value, so that the Dockerfile's default applies. */
-function toAssignments(mapping: Readonly<Record<string, string | null>> = {}): readonly string[] {
+function toKeyValueStrings(mapping: Readonly<Record<string, string | null>> = {}): readonly string[] {
   return Object.entries(mapping).flatMap(([key, value]) => (value === null ? [] : `${key}=${value}`));
 }

@@ -49,15 +49,15 @@ export function findMissingSource({ context = ".", dockerfile, dockerfile_inline
 
 /** Keeps one build for each image name. Records an error if two services build different images with the same name. */
 export function mergeBuilds(builds: readonly ImageBuild[]): readonly ImageBuild[] {
-  const byName = new Map<string, ImageBuild>();
+  const buildsByName = new Map<string, ImageBuild>();
   for (const build of builds) {
-    const first = byName.get(build.name) ?? build;
-    byName.set(build.name, first);
+    const first = buildsByName.get(build.name) ?? build;
+    buildsByName.set(build.name, first);
     if (isDeepStrictEqual(first.section, build.section)) continue;
     const cause = `service ${first.service} builds ${build.name} with different settings`;
     addError(build.locate(), `${cause}: give one of the images another name`);
   }
-  return [...byName.values()];
+  return [...buildsByName.values()];
 }
 
 /** Records an error for each build setting that Skein does not support. */

@@ -26,8 +26,9 @@ export function readSshContext(name: string, environment: Environment): readonly
 export function writeSshContext(name: string, managers: readonly SshAddress[], environment: Environment): void {
   // The docker CLI applies the same rule to context names.
   if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default") {
-    const rule = 'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
-    throw new CliError(`invalid context name "${name}": ${rule}`);
+    const namingRule =
+      'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
+    throw new CliError(`invalid context name "${name}": ${namingRule}`);
   }
   if (hasContext(name, environment) && !readContextEndpoint(name, environment).host.startsWith("ssh://"))
     throw new CliError(`context "${name}" already exists and does not use SSH: choose another name`);
@@ -66,7 +67,7 @@ export function removeContext(name: string, environment: Environment): void {
   if (readCurrentContextName(environment) === name) useContext("default", environment);
   for (const kind of ["tls", "meta"] as const) {
     const directory = getContextDirectory(name, kind, environment);
-    changeFile(directory, () => rmSync(directory, { recursive: true, force: true }));
+    runFileUpdate(directory, () => rmSync(directory, { recursive: true, force: true }));
   }
 }
 
@@ -95,7 +96,7 @@ function readJson(path: string): JsonObject {
 
 /** Replaces the file atomically. A partial write to config.json could destroy the user's registry credentials. */
 function writeJson(path: string, value: JsonObject): void {
-  changeFile(path, () => {
+  runFileUpdate(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const target = existsSync(path) ? realpathSync(path) : path;
     const temporaryPath = `${target}.${process.pid}`;
@@ -108,7 +109,7 @@ function writeJson(path: string, value: JsonObject): void {
   });
 }
 
-function changeFile(path: string, change: () => void): void {
+function runFileUpdate(path: string, change: () => void): void {
   try {
     change();
   } catch (error) {

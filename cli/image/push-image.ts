@@ -40,7 +40,7 @@ interface PushResult {
 export async function pushChangedImage(context: Context, request: UpdateRequest): Promise<PushResult> {
   const { name, images } = request;
   // This lookup can succeed only with the classic image store, where an image's ID is the digest of its config.
-  const current = findSameImage(
+  const current = findIdenticalStoredImage(
     request,
     images.map(({ Id }) => Id),
   );
@@ -79,7 +79,7 @@ export function previewPush(context: Context, request: UpdateRequest): Promise<P
   return withExportedImages(context, request, async (exports) => {
     const configs = exports.flatMap((exported) => exported.configs);
     const ids = configs.map(({ id }) => id);
-    const current = findSameImage(request, ids);
+    const current = findIdenticalStoredImage(request, ids);
     if (current !== undefined) {
       context.terminal.printLine(`${(current.Tags.includes(name) ? "keep" : "change").padEnd(8)}image ${name}`);
       return toPushResult(name, current);
@@ -93,7 +93,10 @@ export function previewPush(context: Context, request: UpdateRequest): Promise<P
   });
 }
 
-function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly string[]): ImageSummary | undefined {
+function findIdenticalStoredImage(
+  { stored, stack = "" }: UpdateRequest,
+  ids: readonly string[],
+): ImageSummary | undefined {
   const imageIdsKey = ids.toSorted().join();
   return stored.find((image) => image.Stack === stack && image.ImageIDs.toSorted().join() === imageIdsKey);
 }

@@ -75,8 +75,8 @@ async function uploadLayer({ api, terminal, signal }: Context, layer: Upload): P
 
 /** Returns the compressed layer. */
 async function openLayer({ range, onProgress }: Upload): Promise<Readable> {
-  const magic = (await readRange({ ...range, size: Math.min(range.size, 4) })).toString("hex");
-  const isCompressed = magic.startsWith("1f8b08") || magic === "28b52ffd";
+  const magicBytes = (await readRange({ ...range, size: Math.min(range.size, 4) })).toString("hex");
+  const isCompressed = magicBytes.startsWith("1f8b08") || magicBytes === "28b52ffd";
   async function* read(): AsyncGenerator<Buffer> {
     let position = 0;
     for await (const chunk of streamRange(range)) {

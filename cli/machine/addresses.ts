@@ -36,8 +36,8 @@ export function parseSubnet(text: string): Subnet {
   if (isIP(address) === 0 || Number(prefix) > (isIPv6(address) ? 128 : 32))
     throw new CliError(`invalid --subnet "${text}": expected a subnet such as 10.0.0.0/24`, 125);
   const list = new BlockList();
-  list.addSubnet(address, Number(prefix), getFamily(address));
-  return { text, contains: (other) => list.check(other, getFamily(other)) };
+  list.addSubnet(address, Number(prefix), getAddressFamily(address));
+  return { text, contains: (other) => list.check(other, getAddressFamily(other)) };
 }
 
 /** 100.64.0.0/10 is used by VPNs such as Tailscale. */
@@ -52,8 +52,8 @@ export function formatDestination({ address, port }: Destination): string {
 }
 
 export function parseDestination(text: string): Destination {
-  const colon = text.lastIndexOf(":");
-  return { address: text.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(text.slice(colon + 1)) };
+  const colonIndex = text.lastIndexOf(":");
+  return { address: text.slice(0, colonIndex).replace(/^\[|\]$/g, ""), port: Number(text.slice(colonIndex + 1)) };
 }
 
 /**
@@ -66,7 +66,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   const firstManager = managers.length === 0 ? machines[0] : undefined;
   const joiningMachines = machines.filter((machine) => machine !== firstManager);
   const targets =
-    firstManager === undefined ? managers : listCandidateAddresses(firstManager, subnet).map(toControlPort);
+    firstManager === undefined ? managers : listCandidateAddresses(firstManager, subnet).map(toControlDestination);
   if (firstManager !== undefined && targets.length === 0)
     return { addresses: new Map(), problems: [describeMissingAddress(firstManager, subnet)] };
   const probes = new Map(
@@ -108,14 +108,14 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   // Any manager can become the leader, so every host must also reach the other new managers.
   const peers = [...addresses].filter(([machine]) => machine !== firstManager && newManagers.has(machine));
   const peerProblems = [...addresses.keys()].map(async (from) => {
-    const others = peers.filter(([machine]) => machine !== from);
+    const otherPeers = peers.filter(([machine]) => machine !== from);
     const results = await probe(
       from,
-      others.map(([, address]) => toControlPort(address)),
+      otherPeers.map(([, address]) => toControlDestination(address)),
     );
-    return others
+    return otherPeers
       .filter(([, address]) => (results.get(address)?.result ?? "blocked") === "blocked")
-      .map(([machine, address]) => describeBlockedConnection(from, toControlPort(address), machine, dataPort));
+      .map(([machine, address]) => describeBlockedConnection(from, toControlDestination(address), machine, dataPort));
   });
   return { addresses, problems: [...problems, ...(await Promise.all(peerProblems)).flat()] };
 }
@@ -175,10 +175,10 @@ function describeMissingAddress({ host }: Machine, subnet: Subnet | undefined): 
     : `${host.name}: the host has no address in ${subnet.text}. Check --subnet`;
 }
 
-function toControlPort(address: string): Destination {
+function toControlDestination(address: string): Destination {
   return { address, port: controlPort };
 }
 
-function getFamily(address: string): "ipv4" | "ipv6" {
+function getAddressFamily(address: string): "ipv4" | "ipv6" {
   return isIPv6(address) ? "ipv6" : "ipv4";
 }

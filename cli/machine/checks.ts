@@ -6,7 +6,7 @@ import type { PackageCatalog } from "./package.ts";
 
 /** The disk space needed for the new package, the previous package and the installed files. */
 const requiredDiskSpaceMb = 500;
-const requiredDiskSpaceWithEngineMb = 1_000;
+const requiredDiskSpaceIncludingDockerMb = 1_000;
 const maxClockSkewMs = 120_000;
 
 /** Returns the reasons why the package cannot be installed. A host that already has Skein needs no package. */
@@ -14,8 +14,8 @@ export function checkInstallation({ host, facts }: Machine, catalog: PackageCata
   const { architecture, engineVersion, freeMb } = facts;
   if (facts.system !== "Linux") return [`${host.name}: the host runs ${facts.system}, but nodes need Linux`];
   const isSupported = architecture === "amd64" || architecture === "arm64";
-  const neededDiskSpaceMb = engineVersion === "" ? requiredDiskSpaceWithEngineMb : requiredDiskSpaceMb;
-  return withHostName(host.name, [
+  const neededDiskSpaceMb = engineVersion === "" ? requiredDiskSpaceIncludingDockerMb : requiredDiskSpaceMb;
+  return prefixProblemsWithHostName(host.name, [
     architecture === "" &&
       "apt was not found: `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
     architecture !== "" && !isSupported && `the CPU architecture is ${architecture}, but nodes need amd64 or arm64`,
@@ -44,7 +44,7 @@ export function checkNewNode({ host, facts }: Machine, ports: readonly string[])
   // Skip the port check on a Docker Swarm node. Swarm uses the same ports, and another check already reports that the
   // node is in a Swarm.
   const usedPorts = facts.isInDockerSwarm ? [] : ports.filter((port) => facts.usedPorts.includes(port));
-  return withHostName(host.name, [
+  return prefixProblemsWithHostName(host.name, [
     facts.isInDockerSwarm &&
       "Docker Engine is a member of a Docker Swarm. To move that Swarm to Skein, run `skein takeover plan`. To discard it, run `docker swarm leave` on the host",
     ...usedPorts.map(
@@ -97,7 +97,10 @@ export function throwIfProblems(problems: readonly string[]): void {
 }
 
 /** Prefixes each problem with the host's name, and drops the entries of checks that passed. */
-export function withHostName(name: string, problems: readonly (string | false | undefined)[]): readonly string[] {
+export function prefixProblemsWithHostName(
+  name: string,
+  problems: readonly (string | false | undefined)[],
+): readonly string[] {
   return problems.filter((problem) => typeof problem === "string").map((problem) => `${name}: ${problem}`);
 }
 

@@ -12,12 +12,12 @@ const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "r
  */
 export async function findImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
   const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
-  const globalIds = (await listServices(cluster))
+  const globalServiceIds = (await listServices(cluster))
     .filter(({ Spec }) => Spec.Mode?.Global !== undefined)
     .map(({ ID }) => ID);
   return Services.filter(
     ({ ServiceID, Tasks, Moves }) =>
-      !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
+      !globalServiceIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
   ).map(({ ServiceName, Reasons }) => {
     // Drop the hint after the semicolon. That hint is meant for failed nodes, and may suggest abandoning the node's
     // data.
@@ -42,9 +42,9 @@ export async function waitUntilDrained(
 }
 
 /** The number of running tasks by service ID. */
-export type RunningCounts = ReadonlyMap<string, number>;
+export type RunningTaskCounts = ReadonlyMap<string, number>;
 
-export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts> {
+export async function countRunningTasks(cluster: NodeApi): Promise<RunningTaskCounts> {
   const services = (await listServices(cluster)).filter(({ JobStatus }) => JobStatus === undefined);
   return new Map(services.map(({ ID, ServiceStatus }) => [ID, ServiceStatus?.RunningTasks ?? 0]));
 }
@@ -56,7 +56,7 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
 export async function waitForServices(
   { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
-  before: RunningCounts | "all",
+  before: RunningTaskCounts | "all",
 ): Promise<void> {
   await waitFor(session, "the services to recover", timeoutMs, async () => {
     const degradedServices = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {

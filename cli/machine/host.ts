@@ -129,7 +129,9 @@ export class SshHost implements Host {
     const { stdin = "" } = options;
     const argv = [...access.prefix, "sh", "-euc", `export LC_ALL=C\n${script}`, "sh", ...args];
     const input =
-      typeof stdin === "string" ? access.preamble + stdin : Readable.from(prepend(access.preamble, stdin.file));
+      typeof stdin === "string"
+        ? access.preamble + stdin
+        : Readable.from(streamFileWithPrefix(access.preamble, stdin.file));
     return this.#connection.run(argv, { stdin: input, signal: this.#session.signal });
   }
 
@@ -163,7 +165,7 @@ export class SshHost implements Host {
   }
 }
 
-async function* prepend(text: string, file: string): AsyncGenerator<Buffer> {
+async function* streamFileWithPrefix(text: string, file: string): AsyncGenerator<Buffer> {
   if (text !== "") yield Buffer.from(text);
   yield* createReadStream(file, { highWaterMark: 1 << 20 });
 }

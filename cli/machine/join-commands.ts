@@ -12,7 +12,7 @@ import { formatJoinPlan, type JoinRequest, planJoin } from "./join-plan.ts";
 import { toNodeApi } from "./node-api.ts";
 import { findPackages, packageFlag } from "./package.ts";
 import { scripts } from "./scripts.ts";
-import { createSession, dryRunFlag, printTable, runOnAll, withHint } from "./session.ts";
+import { createSession, dryRunFlag, printTable, runForAllItems, runWithErrorHint } from "./session.ts";
 
 const joinFlags = {
   package: packageFlag,
@@ -53,9 +53,9 @@ export const init = command({
       );
     const addresses = targets.map(parseSshAddress);
     const savedManagers = readSshContext(name, context.environment) ?? [];
-    const isContextForFirstHost = savedManagers.some(({ host }) => host === addresses[0]?.host);
+    const contextIncludesFirstHost = savedManagers.some(({ host }) => host === addresses[0]?.host);
     const problems =
-      hasContext(name, context.environment) && !isContextForFirstHost
+      hasContext(name, context.environment) && !contextIncludesFirstHost
         ? [
             `the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``,
           ]
@@ -111,11 +111,11 @@ async function join(
     );
   if (values["dry-run"] === true) return 0;
 
-  const findings = await withHint(
+  const findings = await runWithErrorHint(
     () => "Run the same command again to continue.",
     async () => {
       const cluster = await applyJoin(session, plan, labels);
-      await runOnAll(nonRootManagers, ({ host, facts }) =>
+      await runForAllItems(nonRootManagers, ({ host, facts }) =>
         host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }),
       );
       if (contextName !== undefined && managers.length > 0) {

@@ -7,8 +7,8 @@ import { addLabels, describeHealthProblem, getNodeName, listNodes, sshLabel, upd
 import { readStatus } from "./facts.ts";
 import { installSkein } from "./install.ts";
 import { type JoinPlan, type JoinStep, listManagerAddresses } from "./join-plan.ts";
-import { createNodeApi, type NodeApi, undefinedIfNotFound } from "./node-api.ts";
-import { runOnAll, type Session, waitFor } from "./session.ts";
+import { createNodeApi, ignoreNotFound, type NodeApi } from "./node-api.ts";
+import { runForAllItems, type Session, waitFor } from "./session.ts";
 
 const startTimeoutMs = 120_000;
 
@@ -19,7 +19,7 @@ export async function applyJoin(
   labels: Readonly<Record<string, string>>,
 ): Promise<NodeApi> {
   const { steps, catalog, isEncrypted } = plan;
-  await runOnAll(
+  await runForAllItems(
     steps.filter(({ node }) => node === undefined),
     async ({ machine }) => {
       await installSkein(machine, catalog, { encrypt: isEncrypted }, session.log);
@@ -39,7 +39,7 @@ export async function applyJoin(
   };
   // Join the managers one at a time, because Raft adds only one member at a time.
   for (const step of steps.filter(({ role }) => role === "manager")) await join(step);
-  await runOnAll(
+  await runForAllItems(
     steps.filter(({ role }) => role === "worker"),
     join,
   );
@@ -54,9 +54,7 @@ export async function applyJoin(
 
 /** Returns the findings of `skein doctor`. Build 984c749 does not support that command. */
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
-  return (
-    (await undefinedIfNotFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? []
-  );
+  return (await ignoreNotFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? [];
 }
 
 async function createCluster(session: Session, { steps: [first], isEncrypted }: JoinPlan): Promise<NodeApi> {

@@ -4,7 +4,7 @@ import type { SecretOrConfig } from "../../model/api/responses.ts";
 import { ApiError } from "../api/client.ts";
 import { CliError } from "../error.ts";
 import { isVersionConflict } from "./cluster.ts";
-import { type NodeApi, undefinedIfNotFound } from "./node-api.ts";
+import { ignoreNotFound, type NodeApi } from "./node-api.ts";
 import { getCliMessage, type Session } from "./session.ts";
 
 /*
@@ -30,16 +30,16 @@ export async function withLock<Result>(
   work: (lock: Lock) => Promise<Result>,
 ): Promise<Result> {
   const holder = { operation, host: hostname(), pid: `${process.pid}`, token: randomUUID() };
-  await acquire(session, api, holder);
-  let renewals = 0;
+  await acquireLock(session, api, holder);
+  let renewalCount = 0;
   const renew = async (): Promise<void> => {
     const lease = await readLease(api);
     if (lease?.Spec.Labels["token"] !== holder.token)
       throw new CliError(
         "another `skein machine` command has taken over the cluster's lock, so this command was aborted",
       );
-    renewals += 1;
-    await writeLease(api, lease, { ...holder, renewals: `${renewals}` });
+    renewalCount += 1;
+    await writeLease(api, lease, { ...holder, renewals: `${renewalCount}` });
   };
   // Renewals run one at a time, so that they do not conflict with each other.
   let pendingRenewal: Promise<unknown> = Promise.resolve();
@@ -57,13 +57,13 @@ export async function withLock<Result>(
     clearInterval(timer);
     await pendingRenewal;
     // Ignore a failure to release the lease, because it will expire anyway.
-    if (!session.signal.aborted) await release(api, holder.token).catch(getCliMessage);
+    if (!session.signal.aborted) await releaseLock(api, holder.token).catch(getCliMessage);
   }
 }
 
-type Holder = Readonly<Record<string, string>>;
+type LockHolder = Readonly<Record<string, string>>;
 
-async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<void> {
+async function acquireLock(session: Session, api: NodeApi, holder: LockHolder): Promise<void> {
   let first: { readonly version: number; readonly seenAt: number } | undefined;
   for (;;) {
     const lease = await readLease(api);
@@ -95,14 +95,14 @@ async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<
 }
 
 function readLease(api: NodeApi): Promise<SecretOrConfig | undefined> {
-  return undefinedIfNotFound(api.get<SecretOrConfig>(`/configs/${lockName}`));
+  return ignoreNotFound(api.get<SecretOrConfig>(`/configs/${lockName}`));
 }
 
-async function writeLease(api: NodeApi, { ID, Version, Spec }: SecretOrConfig, Labels: Holder): Promise<void> {
+async function writeLease(api: NodeApi, { ID, Version, Spec }: SecretOrConfig, Labels: LockHolder): Promise<void> {
   await api.post(`/configs/${ID}/update?version=${Version.Index}`, { ...Spec, Labels });
 }
 
-async function release(api: NodeApi, token: string): Promise<void> {
+async function releaseLock(api: NodeApi, token: string): Promise<void> {
   const lease = await readLease(api);
   if (lease?.Spec.Labels["token"] === token) await api.delete(`/configs/${lease.ID}`);
 }

@@ -73,7 +73,7 @@ export function withFailover(managers: readonly NodeApi[]): NodeApi {
 }
 
 /** Converts a 404 response to undefined. */
-export async function undefinedIfNotFound<Body>(request: Promise<Body>): Promise<Body | undefined> {
+export async function ignoreNotFound<Body>(request: Promise<Body>): Promise<Body | undefined> {
   try {
     return await request;
   } catch (error) {

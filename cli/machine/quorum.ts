@@ -10,7 +10,11 @@ export const allowQuorumLossFlag = boolFlag(
  * Returns an error message if restarting the node would cause loss of quorum. Returns undefined if the restart is safe,
  * or if the user has allowed loss of quorum.
  */
-export function checkRestart(nodes: readonly Node[], id: string, allowQuorumLoss: boolean): string | undefined {
+export function findRestartQuorumProblem(
+  nodes: readonly Node[],
+  id: string,
+  allowQuorumLoss: boolean,
+): string | undefined {
   const { managers, target, others, unreachable } = countManagers(nodes, id);
   // An unreachable manager is not contributing to quorum, so restarting it cannot cause loss of quorum.
   if (target === undefined || !isReachable(target) || others * 2 > managers) return undefined;
@@ -21,7 +25,7 @@ export function checkRestart(nodes: readonly Node[], id: string, allowQuorumLoss
 }
 
 /** Returns an error message if removing the node would leave the remaining managers without quorum. */
-export function checkRemoval(nodes: readonly Node[], id: string): string | undefined {
+export function findRemovalQuorumProblem(nodes: readonly Node[], id: string): string | undefined {
   const { managers, target, others, unreachable } = countManagers(nodes, id);
   if (target === undefined || others * 2 > managers - 1) return undefined;
   if (managers === 1)
@@ -30,7 +34,7 @@ export function checkRemoval(nodes: readonly Node[], id: string): string | undef
 }
 
 /** Returns a copy of the nodes in which the managers in `recovering` are marked as reachable. */
-export function assumeReachable(nodes: readonly Node[], recovering: readonly Node[]): readonly Node[] {
+export function withManagersMarkedReachable(nodes: readonly Node[], recovering: readonly Node[]): readonly Node[] {
   return nodes.map((node) =>
     node.ManagerStatus !== undefined && recovering.some(({ ID }) => ID === node.ID)
       ? { ...node, ManagerStatus: { ...node.ManagerStatus, Reachability: "reachable" } }

@@ -4,7 +4,7 @@ import { describeHealthProblem, isManager, listNodes, updateNode } from "./clust
 import {
   countRunningTasks,
   findImmovableServices,
-  type RunningCounts,
+  type RunningTaskCounts,
   waitForServices,
   waitUntilDrained,
 } from "./drain.ts";
@@ -19,9 +19,9 @@ import {
   waitUntilHealthy,
 } from "./members.ts";
 import type { NodeApi } from "./node-api.ts";
-import { assumeReachable, checkRestart } from "./quorum.ts";
+import { findRestartQuorumProblem, withManagersMarkedReachable } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
-import { waitFor, withHint } from "./session.ts";
+import { runWithErrorHint, waitFor } from "./session.ts";
 
 export interface RebootRequest extends MaintenanceContext {
   readonly names: readonly string[] | "all";
@@ -44,14 +44,14 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
     .sort((left, right) => getRebootRank(left) - getRebootRank(right) || left.name.localeCompare(right.name));
   // In the quorum check, treat a manager as reachable if an earlier command was interrupted while rebooting it. This is
   // safe, because that reboot is completed before any other reboot starts.
-  const nodesAfterRecovery = assumeReachable(
+  const nodesAfterRecovery = withManagersMarkedReachable(
     nodes,
     members.map(({ node }) => node).filter((node) => readInterruptedReboot(node) !== undefined),
   );
   throwIfProblems([
     ...problems,
     ...results.filter((result) => typeof result === "string"),
-    ...found.flatMap(({ ID }) => checkRestart(nodesAfterRecovery, ID, request.allowQuorumLoss) ?? []),
+    ...found.flatMap(({ ID }) => findRestartQuorumProblem(nodesAfterRecovery, ID, request.allowQuorumLoss) ?? []),
   ]);
   session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
   for (const { node, name } of members) {
@@ -65,7 +65,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
       const remainingNames = members.slice(index).map(({ name }) => name);
-      const runningTaskCounts = await withHint(
+      const runningTaskCounts = await runWithErrorHint(
         () =>
           `To continue, run \`skein machine reboot ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
@@ -73,7 +73,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
       // Leave this node out of the suggested command. The node is back in service, so including it would reboot it
       // again.
       const next = remainingNames.slice(1).join(" ");
-      await withHint(
+      await runWithErrorHint(
         () =>
           `${member.name} has rebooted. Repair the services${next === "" ? "" : `, and then run \`skein machine reboot ${next}\``}.`,
         () => waitForServices(request, cluster, runningTaskCounts),
@@ -89,7 +89,7 @@ async function rebootNode(
   cluster: NodeApi,
   lock: Lock,
   member: Member,
-): Promise<RunningCounts | "all"> {
+): Promise<RunningTaskCounts | "all"> {
   const { session, timeoutMs } = request;
   const { host, name } = member;
   const readBootId = async (): Promise<string> => (await host.run(scripts.readBootId)).trim();
@@ -114,7 +114,7 @@ async function rebootNode(
     // A node that is down cannot report that its tasks have stopped.
     if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
     await waitFor(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
-      checkRestart(await listNodes(cluster), node.ID, request.allowQuorumLoss),
+      findRestartQuorumProblem(await listNodes(cluster), node.ID, request.allowQuorumLoss),
     );
     await lock.confirm();
     session.log(`${name}: rebooting`);

@@ -1,15 +1,15 @@
 import type { Node } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { CliError } from "../error.ts";
-import { throwIfProblems, withHostName } from "./checks.ts";
+import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
 import { readStatus } from "./facts.ts";
 import { type Lock, withLock } from "./lock.ts";
 import { connectManagers, connectNode, type MaintenanceContext, type Member, resolveNodes } from "./members.ts";
-import { createNodeApi, type NodeApi, undefinedIfNotFound } from "./node-api.ts";
-import { checkRemoval, describeEvenManagerCount } from "./quorum.ts";
-import { waitFor, withHint } from "./session.ts";
+import { createNodeApi, ignoreNotFound, type NodeApi } from "./node-api.ts";
+import { describeEvenManagerCount, findRemovalQuorumProblem } from "./quorum.ts";
+import { runWithErrorHint, waitFor } from "./session.ts";
 
 export interface RemoveRequest extends MaintenanceContext {
   readonly names: readonly string[];
@@ -35,7 +35,9 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   ];
   throwIfProblems([
     ...problems,
-    ...targets.flatMap(({ ID }, index) => checkRemoval(excludeNodes(nodes, targets.slice(0, index)), ID) ?? []),
+    ...targets.flatMap(
+      ({ ID }, index) => findRemovalQuorumProblem(excludeNodes(nodes, targets.slice(0, index)), ID) ?? [],
+    ),
     ...(force ? [] : risks.map(withForceHint)),
   ]);
   const remainingNodes = excludeNodes(nodes, targets);
@@ -49,7 +51,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   await withLock(session, cluster, "rm", async (lock) => {
     for (const [index, node] of targets.entries()) {
       const member = members.find((candidate) => candidate.node === node);
-      await withHint(
+      await runWithErrorHint(
         () =>
           `To continue, run \`skein machine rm ${force ? "--force " : ""}${targets.slice(index).map(getNodeName).join(" ")}\`.`,
         () => removeNode(request, cluster, lock, node, member),
@@ -69,8 +71,8 @@ async function removeNode(
   const name = getNodeName(node);
   // Check again for data and tasks that would be lost. The earlier check assumed that tasks could move to any other
   // node, but this command may have removed some of those nodes in the meantime.
-  const losses = request.force ? [] : await describeLostDataAndTasks(cluster, node);
-  if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
+  const lossDescriptions = request.force ? [] : await describeLostDataAndTasks(cluster, node);
+  if (lossDescriptions.length > 0) throw new CliError(lossDescriptions.map(withForceHint).join("\n"));
   const runningTaskCounts = await countRunningTasks(cluster);
   await lock.confirm();
   session.log(`${name}: draining`);
@@ -80,7 +82,7 @@ async function removeNode(
 
   if (isManager(node) || node.Spec.Role === "manager") {
     await waitFor(session, `a safe moment to demote ${name}`, timeoutMs, async () =>
-      checkRemoval(await listNodes(cluster), node.ID),
+      findRemovalQuorumProblem(await listNodes(cluster), node.ID),
     );
     await lock.confirm();
     session.log(`${name}: demoting`);
@@ -94,7 +96,7 @@ async function removeNode(
     // node is no longer a Raft member.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
-  await undefinedIfNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));
+  await ignoreNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));
   request.onRemoved(node);
   const hasLeft = member !== undefined && (member.status !== undefined || member.facts.nodeId === "");
   session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
@@ -103,12 +105,12 @@ async function removeNode(
 /** Describes the data and the tasks that would be lost by removing the node. */
 async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
   // Build 6b3cf54 does not track volumes.
-  const copies = (await undefinedIfNotFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
+  const copies = (await ignoreNotFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
   const volumes = copies.filter(
     ({ Content, Stale, Superseded, Services }) =>
       (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
   );
-  return withHostName(getNodeName(node), [
+  return prefixProblemsWithHostName(getNodeName(node), [
     volumes.length > 0 &&
       `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
     ...(await findImmovableServices(api, node)).map(

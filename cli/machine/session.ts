@@ -60,14 +60,17 @@ export function getCliMessage(error: unknown): string {
  * Runs `action` for all items in parallel, and waits for all calls to finish. If any call failed, throws a single error
  * that lists every failure.
  */
-export async function runOnAll<Item>(items: readonly Item[], action: (item: Item) => Promise<unknown>): Promise<void> {
+export async function runForAllItems<Item>(
+  items: readonly Item[],
+  action: (item: Item) => Promise<unknown>,
+): Promise<void> {
   const results = await Promise.all(items.map((item) => action(item).then(() => [], getCliMessage)));
   const failures = results.flat();
   if (failures.length > 0) throw new CliError(failures.join("\n"));
 }
 
 /** Runs `work`, and appends a hint to any CliError that it throws. */
-export async function withHint<Result>(getHint: () => string, work: () => Promise<Result>): Promise<Result> {
+export async function runWithErrorHint<Result>(getHint: () => string, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
   } catch (error) {

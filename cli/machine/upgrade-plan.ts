@@ -1,10 +1,15 @@
 import type { Node } from "../../model/api/responses.ts";
-import { areVersionsCompatible, checkInstallation, describeMissingPackage, withHostName } from "./checks.ts";
+import {
+  areVersionsCompatible,
+  checkInstallation,
+  describeMissingPackage,
+  prefixProblemsWithHostName,
+} from "./checks.ts";
 import { describeHealthProblem, isManager } from "./cluster.ts";
 import type { Machine } from "./facts.ts";
 import type { Member } from "./members.ts";
 import { describePackage, type PackageCatalog, shortenBuild } from "./package.ts";
-import { assumeReachable, checkRestart } from "./quorum.ts";
+import { findRestartQuorumProblem, withManagersMarkedReachable } from "./quorum.ts";
 
 /** The packages to install, or "previous" for a rollback. */
 export type UpgradeTarget = PackageCatalog | "previous";
@@ -32,14 +37,16 @@ export function sortForUpgrade(
   nodes: readonly Node[],
   target: UpgradeTarget,
 ): readonly Member[] {
-  const rank = (member: Member): number => {
+  const getUpgradeRank = (member: Member): number => {
     const node = nodes.find(({ ID }) => ID === member.node.ID) ?? member.node;
     if (describeHealthProblem(node) !== undefined || member.status?.Node.State !== "active") return 0;
     if (!needsInstallation(member, target)) return 1;
     if (!isManager(node)) return 4;
     return node.ManagerStatus?.Leader === true ? 3 : 2;
   };
-  return members.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+  return members.toSorted(
+    (left, right) => getUpgradeRank(left) - getUpgradeRank(right) || left.name.localeCompare(right.name),
+  );
 }
 
 export function checkUpgrade(
@@ -50,7 +57,7 @@ export function checkUpgrade(
 ): readonly string[] {
   // In the quorum check, treat every manager that will be upgraded as reachable. This is safe, because the upgrade
   // stops if one of these managers does not become healthy.
-  const nodesAfterRecovery = assumeReachable(
+  const nodesAfterRecovery = withManagersMarkedReachable(
     nodes,
     members.map(({ node }) => node),
   );
@@ -58,7 +65,9 @@ export function checkUpgrade(
   return [
     ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
     ...(target === "previous" ? membersToRestart.flatMap((member) => checkIncludedInLastUpgrade(member, members)) : []),
-    ...membersToRestart.flatMap(({ node }) => checkRestart(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? []),
+    ...membersToRestart.flatMap(
+      ({ node }) => findRestartQuorumProblem(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? [],
+    ),
   ];
 }
 
@@ -77,17 +86,19 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
   const { name, node, facts } = member;
   const found = catalog.get(facts.architecture);
   if (found?.build === facts.build) return [];
-  const unhealthy = describeHealthProblem(node);
+  const healthProblem = describeHealthProblem(node);
   const isInterrupted = facts.isBusy || facts.build === "" || member.status?.Node.State === "locked";
   return [
     ...checkInstallation(member, catalog),
-    ...withHostName(name, [
+    ...prefixProblemsWithHostName(name, [
       found === undefined && facts.build !== "" && describeMissingPackage(facts.architecture),
       found !== undefined &&
         facts.version !== "" &&
         !areVersionsCompatible(facts.version, found.version) &&
         `version ${facts.version} cannot be upgraded directly to ${found.version}. Upgrade by one minor version at a time`,
-      unhealthy !== undefined && !isInterrupted && `the node is ${unhealthy}. Recover it, or pass --skip ${name}`,
+      healthProblem !== undefined &&
+        !isInterrupted &&
+        `the node is ${healthProblem}. Recover it, or pass --skip ${name}`,
     ]),
   ];
 }
@@ -99,7 +110,7 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
 function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly Member[]): readonly string[] {
   const wasSkippedByLastUpgrade =
     facts.build !== "" && members.some((other) => other.facts.previousBuild === facts.build);
-  return withHostName(name, [
+  return prefixProblemsWithHostName(name, [
     wasSkippedByLastUpgrade &&
       facts.previousBuild !== "" &&
       `the node already runs the build that the other nodes would roll back to, so rolling it back would install the even older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
@@ -108,7 +119,7 @@ function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly M
 
 export function checkRollback({ facts }: Machine): readonly string[] {
   const name = facts.hostname;
-  return withHostName(name, [
+  return prefixProblemsWithHostName(name, [
     facts.previousBuild === "" &&
       `the host has no previous package, because \`skein machine upgrade\` has not upgraded it. Pass --skip ${name}, or upgrade to the older package with --package`,
     facts.isPreviousLegacy &&

@@ -19,9 +19,9 @@ import {
 } from "./members.ts";
 import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
 import type { PackageCatalog } from "./package.ts";
-import { checkRestart } from "./quorum.ts";
+import { findRestartQuorumProblem } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
-import { getCliMessage, printTable, runOnAll, waitFor, withHint } from "./session.ts";
+import { getCliMessage, printTable, runForAllItems, runWithErrorHint, waitFor } from "./session.ts";
 import {
   checkRollback,
   checkUpgrade,
@@ -89,20 +89,20 @@ async function rollOut(
   await withLock(session, cluster, target === "previous" ? "upgrade --rollback" : "upgrade", async (lock) => {
     // Inspect the hosts again, now that this command holds the lock. The previous lock holder may have modified them,
     // or an interrupted command may have left an installation running.
-    const current = await Promise.all(members.map(reinspect));
+    const current = await Promise.all(members.map(refreshMember));
     const unlockKey = await readUnlockKey(cluster);
     for (const { node, host } of current)
       if (node.Spec.Labels?.[sshLabel] === undefined) await addLabels(cluster, node.ID, { [sshLabel]: host.name });
     const rollout = { request, cluster, lock, unlockKey };
     if (target !== "previous") {
-      await withHint(
+      await runWithErrorHint(
         () => "No node was upgraded.",
         () => prepareRollout(rollout, current, target),
       );
     }
-    await withHint(
+    await runWithErrorHint(
       () => getResumeHint(target),
-      () => installAll(rollout, current),
+      () => installOnAllMembers(rollout, current),
     );
   });
   session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
@@ -123,7 +123,7 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
   const { request, cluster } = rollout;
   const { session } = request;
   const outdatedMembers = members.filter((member) => needsInstallation(member, catalog));
-  await runOnAll(outdatedMembers, async ({ host, facts, name }) => {
+  await runForAllItems(outdatedMembers, async ({ host, facts, name }) => {
     const found = catalog.get(facts.architecture);
     if (found === undefined) return;
     await uploadPackage(host, found, (line) => session.log(`${name}: ${line}`));
@@ -137,7 +137,7 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
     );
   }
   await rollout.lock.confirm();
-  await runOnAll(outdatedMembers, (member) =>
+  await runForAllItems(outdatedMembers, (member) =>
     member.host.run(scripts.recordPrevious, [getTargetBuild(member, catalog)], { isRepeatable: true }),
   );
 }
@@ -153,21 +153,22 @@ async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<vo
   await downloadBackup(session, managers[0], backup);
 }
 
-async function installAll(rollout: Rollout, members: readonly Member[]): Promise<void> {
+async function installOnAllMembers(rollout: Rollout, members: readonly Member[]): Promise<void> {
   const { request, cluster, unlockKey } = rollout;
   const { session, target } = request;
   // The order is computed again for each node, because the leader can change.
-  for (let remaining = members; ; ) {
-    const [member, ...rest] = remaining.length === 0 ? [] : sortForUpgrade(remaining, await listNodes(cluster), target);
+  for (let remainingMembers = members; ; ) {
+    const [member, ...rest] =
+      remainingMembers.length === 0 ? [] : sortForUpgrade(remainingMembers, await listNodes(cluster), target);
     if (member === undefined) return;
-    remaining = rest;
+    remainingMembers = rest;
     if (needsInstallation(member, target)) {
       await restart(rollout, member, async () => {
         session.log(`${member.name}: installing ${describeTarget(member, target)}`);
         await runJob(member.host, scripts.install, [getTargetBuild(member, target)]);
       });
     } else await waitUntilHealthy(request, cluster, member, unlockKey);
-    session.log(`${member.name}: ready (${members.length - remaining.length} of ${members.length})`);
+    session.log(`${member.name}: ready (${members.length - remainingMembers.length} of ${members.length})`);
   }
 }
 
@@ -181,7 +182,7 @@ async function restart(
   action: () => Promise<void>,
 ): Promise<void> {
   await waitFor(request.session, `a safe moment to restart ${member.name}`, request.timeoutMs, async () =>
-    checkRestart(await listNodes(cluster), member.node.ID, request.allowQuorumLoss),
+    findRestartQuorumProblem(await listNodes(cluster), member.node.ID, request.allowQuorumLoss),
   );
   await lock.confirm();
   await action();
@@ -244,7 +245,7 @@ async function restoreFailedHosts(
     if (!isDryRun) await runJob(host, scripts.install, [facts.previousBuild]);
   }
   if (isDryRun) return;
-  await runOnAll(failedMachines, ({ host, facts }) =>
+  await runForAllItems(failedMachines, ({ host, facts }) =>
     waitFor(session, `skeind on ${facts.hostname}`, timeoutMs, async () => {
       const { Node, ClusterError } = await readStatus(host);
       if (Node.State === "locked") return "the manager is locked. Run `skein swarm unlock` on the host";
@@ -253,7 +254,7 @@ async function restoreFailedHosts(
   );
 }
 
-async function reinspect({ host, node }: Member): Promise<Member> {
+async function refreshMember({ host, node }: Member): Promise<Member> {
   await host.run(scripts.waitForJob, [], { isRepeatable: true });
   return toMember(await inspectHost(host), node);
 }

@@ -36,9 +36,9 @@ export function buildNetworkRequest(name: string, values: FlagValues<typeof netw
 
 /** Assigns each gateway, IP range and auxiliary address to the subnet that contains it. */
 function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[] {
-  const subnets = splitCommas(values.subnet);
-  const ranges = splitCommas(values["ip-range"]);
-  const gateways = splitCommas(values.gateway);
+  const subnets = splitOnCommas(values.subnet);
+  const ranges = splitOnCommas(values["ip-range"]);
+  const gateways = splitOnCommas(values.gateway);
   if (subnets.length < ranges.length || subnets.length < gateways.length) {
     throw new CliError("every ip-range or gateway must have a corresponding subnet");
   }
@@ -50,9 +50,9 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
   }
   const auxAddresses = values["aux-address"].map((text) => cut(text, "="));
   const input = [
-    ...ranges.map(tagAddressWithKind("range")),
-    ...gateways.map(tagAddressWithKind("gateway")),
-    ...auxAddresses.map(tagAuxAddressWithKind),
+    ...ranges.map(createAddressEntryMapper("range")),
+    ...gateways.map(createAddressEntryMapper("gateway")),
+    ...auxAddresses.map(toAuxAddressEntry),
   ];
   const unmatchedAddress = input.find(({ address }) => !subnets.some((subnet) => subnetContains(subnet, address)));
   if (unmatchedAddress !== undefined)
@@ -76,14 +76,14 @@ function findSingleAddressInSubnet(subnet: string, addresses: readonly string[],
   return matches[0];
 }
 
-function splitCommas(texts: readonly string[]): readonly string[] {
+function splitOnCommas(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => text.split(","));
 }
 
-function tagAddressWithKind(kind: string): (address: string) => { kind: string; address: string } {
+function createAddressEntryMapper(kind: string): (address: string) => { kind: string; address: string } {
   return (address) => ({ kind, address });
 }
 
-function tagAuxAddressWithKind({ value }: { readonly value: string | undefined }): { kind: string; address: string } {
+function toAuxAddressEntry({ value }: { readonly value: string | undefined }): { kind: string; address: string } {
   return { kind: "aux-address", address: value ?? "" };
 }

@@ -45,7 +45,7 @@ function formatDataWarning(node: string, volumes: readonly VolumeCopy[]): string
   const lines = volumes
     .slice(0, 20)
     .map(({ Name, Services }) => `  ${Name}${Services.length === 0 ? "" : ` (used by ${Services.join(", ")})`}\n`);
-  const more = volumes.length > lines.length ? `  and ${volumes.length - lines.length} more\n` : "";
+  const moreVolumesLine = volumes.length > lines.length ? `  and ${volumes.length - lines.length} more\n` : "";
   const hint = `to abandon the data and start with an empty volume, run "skein volume forget VOLUME --node ${volumes[0]?.Hostname ?? node}"`;
-  return `Warning: the data of these volumes on ${node} is now unavailable:\n${lines.join("")}${more}Tasks that need the data wait until that host joins again; ${hint}.\n`;
+  return `Warning: the data of these volumes on ${node} is now unavailable:\n${lines.join("")}${moreVolumesLine}Tasks that need the data wait until that host joins again; ${hint}.\n`;
 }

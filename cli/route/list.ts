@@ -28,9 +28,9 @@ export const list = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { filter, format, quiet }) => {
     const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters: encodeFilters(filter) });
-    const selected = format ?? (quiet === true ? "{{.URL}}" : "table");
-    printList(terminal, buildRouteListing(routes), { format: selected });
-    if (selected !== "table") return 0;
+    const selectedFormat = format ?? (quiet === true ? "{{.URL}}" : "table");
+    printList(terminal, buildRouteListing(routes), { format: selectedFormat });
+    if (selectedFormat !== "table") return 0;
     for (const problem of listRouteProblems(routes)) terminal.warn(`warning: ${indentContinuationLines(problem)}\n`);
     return 0;
   },

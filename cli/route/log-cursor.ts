@@ -24,10 +24,10 @@ export class AccessLogCursor {
 
   /** Returns the entries that were not passed to an earlier call. */
   advance(entries: readonly AccessLogLine[]): readonly AccessLogLine[] {
-    const added = new Set(
+    const newEntries = new Set(
       [...Map.groupBy(entries, ({ NodeID }) => NodeID)].flatMap(([node, own]) => this.#advanceNode(node, own)),
     );
-    return entries.filter((entry) => added.has(entry));
+    return entries.filter((entry) => newEntries.has(entry));
   }
 
   #advanceNode(node: string, entries: readonly AccessLogLine[]): readonly AccessLogLine[] {
@@ -40,15 +40,15 @@ export class AccessLogCursor {
 
     const windowStart = before === undefined ? 0 : before.newestEnd - reorderWindowMs;
     const recentEntries = entries.filter((entry) => getEndTime(entry) >= windowStart);
-    const added = [...Map.groupBy(recentEntries, (entry) => JSON.stringify(entry))].flatMap(([key, same]) => {
+    const newEntries = [...Map.groupBy(recentEntries, (entry) => JSON.stringify(entry))].flatMap(([key, same]) => {
       const seen = counts.get(key)?.count ?? 0;
       for (const entry of same.slice(0, 1))
         counts.set(key, { end: getEndTime(entry), count: Math.max(seen, same.length) });
       return same.slice(seen);
     });
-    const kept = [...counts].filter(([, { end }]) => end >= newestEndTime - reorderWindowMs);
-    this.#positions.set(node, { newestEnd: newestEndTime, counts: new Map(kept) });
-    return added;
+    const recentCounts = [...counts].filter(([, { end }]) => end >= newestEndTime - reorderWindowMs);
+    this.#positions.set(node, { newestEnd: newestEndTime, counts: new Map(recentCounts) });
+    return newEntries;
   }
 }
 

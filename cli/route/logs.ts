@@ -38,12 +38,12 @@ export const logs = command({
     const print = createPrinter(context, format);
     // With --follow, the first request must fetch at least as many entries as later polls, even if it prints fewer.
     // Otherwise, the next poll would treat older entries as new.
-    const isTailSmallerThanPoll = follow === true && /^\d+$/.test(tail) && Number(tail) < entriesPerPoll;
+    const isTailBelowPollSize = follow === true && /^\d+$/.test(tail) && Number(tail) < entriesPerPoll;
     const first = await context.api.get<AccessLogResponse>(path, {
       ...query,
-      tail: isTailSmallerThanPoll ? String(entriesPerPoll) : tail,
+      tail: isTailBelowPollSize ? String(entriesPerPoll) : tail,
     });
-    const skippedCount = isTailSmallerThanPoll ? Math.max(0, first.Entries.length - Number(tail)) : 0;
+    const skippedCount = isTailBelowPollSize ? Math.max(0, first.Entries.length - Number(tail)) : 0;
     print({ ...first, Entries: first.Entries.slice(skippedCount) });
     if (follow !== true) return 0;
     const cursor = new AccessLogCursor();

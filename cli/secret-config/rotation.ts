@@ -144,7 +144,7 @@ export async function storeVersion(context: Context, plan: RotationPlan, content
   return (await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content })).name;
 }
 
-export interface SwitchResult {
+export interface ServiceUpdateResult {
   /** The service as it was before the update. */
   readonly service: Service;
   readonly warnings: readonly string[];
@@ -152,8 +152,8 @@ export interface SwitchResult {
 }
 
 /** Updates every outdated service to the newest version. A rejected update does not stop the remaining updates. */
-export async function switchServices(api: Api, plan: RotationPlan): Promise<readonly SwitchResult[]> {
-  const results: SwitchResult[] = [];
+export async function switchServices(api: Api, plan: RotationPlan): Promise<readonly ServiceUpdateResult[]> {
+  const results: ServiceUpdateResult[] = [];
   for (const { service } of plan.users.filter(({ isOutdated }) => isOutdated)) {
     try {
       const spec = withNewestVersion(service.Spec, plan);

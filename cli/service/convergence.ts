@@ -154,13 +154,15 @@ function buildReplicaStatuses(
 ): readonly ReplicaStatus[] {
   const hostnames = new Map(nodes.map((node) => [node.ID, node.Description.Hostname]));
   const { Global, GlobalJob } = service.Spec.Mode;
-  const isPerNode = (Global ?? GlobalJob) !== undefined;
-  const bySlot = Map.groupBy(tasks, (task) => (isPerNode ? (task.NodeID ?? "") : String(task.Slot ?? 0)));
-  const views = [...bySlot].flatMap(([slot, all]) => {
-    const view = buildReplicaStatus(all.toSorted(compareNewestFirst), mayRestart(service));
-    return view === undefined ? [] : [{ ...view, name: `${service.Spec.Name}.${hostnames.get(slot) ?? slot}` }];
+  const isGlobalMode = (Global ?? GlobalJob) !== undefined;
+  const tasksBySlot = Map.groupBy(tasks, (task) => (isGlobalMode ? (task.NodeID ?? "") : String(task.Slot ?? 0)));
+  const replicaStatuses = [...tasksBySlot].flatMap(([slot, all]) => {
+    const replicaStatus = buildReplicaStatus(all.toSorted(compareNewestFirst), mayRestart(service));
+    return replicaStatus === undefined
+      ? []
+      : [{ ...replicaStatus, name: `${service.Spec.Name}.${hostnames.get(slot) ?? slot}` }];
   });
-  return views.toSorted((left, right) => compareNatural(left.name, right.name));
+  return replicaStatuses.toSorted((left, right) => compareNatural(left.name, right.name));
 }
 
 /**
@@ -174,8 +176,8 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
   const isFinished = !hasActiveTask && !restartsOnExit;
   const hasFailed = ["failed", "rejected"].includes(state);
   const hasFailedPermanently = isFinished && hasFailed;
-  const isDone = isFinished && state === "complete";
-  if (newest === undefined || !(hasActiveTask || hasFailed || isDone)) return undefined;
+  const hasCompleted = isFinished && state === "complete";
+  if (newest === undefined || !(hasActiveTask || hasFailed || hasCompleted)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
   // Images are pulled in the "preparing" and "starting" states. During a pull, the status message shows the progress. A
   // message that only repeats the state's name is not a progress report.
@@ -185,7 +187,7 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
     ...(isPulling && { pullProgress: message }),
     ...(imageWarning !== undefined && { imageWarning }),
     error: tasks.map((task) => task.Status.Err ?? "").find((error) => error !== "") ?? "",
-    isRunning: isDone || tasks.some((task) => task.DesiredState === "running" && task.Status.State === "running"),
+    isRunning: hasCompleted || tasks.some((task) => task.DesiredState === "running" && task.Status.State === "running"),
     hasFailedPermanently,
   };
 }

@@ -26,15 +26,15 @@ export function buildServiceListing(services: readonly Service[]): Listing {
  * Formats ports as "*:8080->80/tcp", merging consecutive ports into ranges. Host-mode ports are shown per task instead.
  */
 export function formatPorts(ports: readonly PortConfig[]): string {
-  const ingress = ports
+  const ingressPorts = ports
     .filter((port) => port.PublishMode === "ingress" && (port.PublishedPort ?? 0) > 0)
     .toSorted(
       (left, right) =>
         compareStrings(left.Protocol ?? "", right.Protocol ?? "") ||
         (left.PublishedPort ?? 0) - (right.PublishedPort ?? 0),
     );
-  const ranges: Range[] = [];
-  for (const port of ingress) {
+  const ranges: PortRange[] = [];
+  for (const port of ingressPorts) {
     const published = port.PublishedPort ?? 0;
     const target = port.TargetPort ?? 0;
     const range = ranges.at(-1);
@@ -52,7 +52,7 @@ export function formatPorts(ports: readonly PortConfig[]): string {
     .join(", ");
 }
 
-interface Range {
+interface PortRange {
   readonly published: number;
   readonly target: number;
   readonly protocol: string;
@@ -60,7 +60,7 @@ interface Range {
   targetEnd: number;
 }
 
-function extendsRange(range: Range, next: { published: number; target: number; protocol: string }): boolean {
+function extendsRange(range: PortRange, next: { published: number; target: number; protocol: string }): boolean {
   if (next.protocol !== range.protocol || next.published - range.publishedEnd > 1) return false;
   const isManyToOne = range.targetEnd === range.target;
   if (next.target === range.targetEnd) return isManyToOne;

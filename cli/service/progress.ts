@@ -41,12 +41,16 @@ export function formatProgressChanges(
       .map(formatSlotError)
       .filter((line) => line !== undefined && !oldErrors.has(withoutCountdown(line)));
     const oldProgress = new Map(previousView?.slots.map((slot) => [slot.name, slot.pullProgress]));
-    const pulls = view.slots.filter(({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name));
+    const slotsWithNewPullProgress = view.slots.filter(
+      ({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name),
+    );
     const serviceLine = formatServiceLine(view);
     return [
       ...(previousView !== undefined && formatServiceLine(previousView) === serviceLine ? [] : [serviceLine]),
       ...errors.filter((line) => line !== undefined),
-      ...pulls.slice(0, maxVisibleSlots).map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
+      ...slotsWithNewPullProgress
+        .slice(0, maxVisibleSlots)
+        .map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
     ];
   });
 }

@@ -14,14 +14,14 @@ const idleTimeoutMs = 30_000;
 /** Presents an SSH session as a socket for node:http. Like a socket, it buffers writes while it is connecting. */
 export class SshSocket extends Duplex {
   readonly #controller = new AbortController();
-  readonly #connected: Promise<SshSession>;
+  readonly #sessionPromise: Promise<SshSession>;
   #session: SshSession | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
 
   constructor(open: (signal: AbortSignal) => Promise<SshSession>) {
     super();
-    this.#connected = open(this.#controller.signal);
-    this.#connected.then(
+    this.#sessionPromise = open(this.#controller.signal);
+    this.#sessionPromise.then(
       (session) => this.#attach(session),
       (error: Error) => this.destroy(error),
     );
@@ -33,11 +33,11 @@ export class SshSocket extends Duplex {
 
   // Write errors are ignored, because the readable side reports why the session ended.
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: Callback): void {
-    this.#connected.then(({ process }) => process.stdin.write(chunk, () => done()), done);
+    this.#sessionPromise.then(({ process }) => process.stdin.write(chunk, () => done()), done);
   }
 
   override _final(done: Callback): void {
-    this.#connected.then(({ process }) => {
+    this.#sessionPromise.then(({ process }) => {
       process.stdin.end();
       done();
     }, done);

@@ -58,7 +58,7 @@ export async function deployServices(
   const { stack, compose, options, progress } = deployment;
   const services = compose.services ?? {};
   const specs = await buildSpecs(context.api, deployment);
-  const existing = new Map(
+  const existingServices = new Map(
     (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
   );
   const waitTargets = new Map<string, WaitTarget>();
@@ -78,7 +78,7 @@ export async function deployServices(
     for (const key of group) {
       const spec = specs.get(key);
       if (spec === undefined) continue;
-      const before = existing.get(spec.Name);
+      const before = existingServices.get(spec.Name);
       if (before !== undefined) progress.touchedPaths.push(`/services/${before.ID}`);
       const deployResult = await deployService(context, before, spec, deployment);
       progress.touchedPaths.push(`/services/${deployResult.id}`);
@@ -123,7 +123,7 @@ async function deployService(
     return { id: await createService(context, update) };
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (hasWaited && error.reason.includes("update out of sequence")) throw concurrentCreateError(spec);
+    if (hasWaited && error.reason.includes("update out of sequence")) throw createConcurrentDeployError(spec);
     if (hasWaited || error.status !== 409) throw error;
     // A concurrent deploy created the service first.
     const current = (await listStackServices(context.api, stack)).find(({ Spec }) => Spec.Name === spec.Name);
@@ -132,7 +132,7 @@ async function deployService(
   }
 }
 
-function concurrentCreateError({ Name }: ServiceSpec): CliError {
+function createConcurrentDeployError({ Name }: ServiceSpec): CliError {
   return new CliError(`service ${Name} was created by a concurrent deploy and was left unchanged`);
 }
 
@@ -206,7 +206,7 @@ export async function prepareSpec(
   const pin = async (unpinned: ServiceSpec): Promise<ServiceSpec> =>
     builtImage === undefined
       ? pinSpecImage(context, unpinned, auth)
-      : withPinnedTask(unpinned, withImage(unpinned.TaskTemplate, builtImage));
+      : withPinnedTaskTemplate(unpinned, withImage(unpinned.TaskTemplate, builtImage));
   if (before === undefined)
     return withImageTag(resolve === "never" && builtImage === undefined ? spec : await pin(spec));
   const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
@@ -231,10 +231,10 @@ async function pinSpecImage(
 ): Promise<ServiceSpec> {
   const { task, warning } = await pinImage(api, spec.TaskTemplate, auth);
   if (warning !== undefined) terminal.warn(`${warning}\n`);
-  return withPinnedTask(spec, task);
+  return withPinnedTaskTemplate(spec, task);
 }
 
-function withPinnedTask(spec: ServiceSpec, task: ServiceSpec["TaskTemplate"]): ServiceSpec {
+function withPinnedTaskTemplate(spec: ServiceSpec, task: ServiceSpec["TaskTemplate"]): ServiceSpec {
   const requested = spec.TaskTemplate.Placement?.Platforms ?? [];
   // A platform in the compose file overrides the image's platforms.
   const placement = requested.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: requested } };

@@ -28,7 +28,7 @@ export const composeFlags = {
 
 type FileContext = Pick<Context, "directory" | "environment">;
 
-interface Options {
+interface LoadOptions {
   /** The stack name from the command line. It overrides the name in the files. */
   readonly stack?: string | undefined;
   readonly skipInterpolation?: boolean;
@@ -38,7 +38,7 @@ interface Options {
 export async function loadFiles(
   context: FileContext,
   values: FlagValues<typeof composeFlags>,
-  { stack, skipInterpolation = false }: Options = {},
+  { stack, skipInterpolation = false }: LoadOptions = {},
 ): Promise<LoadResult> {
   const { directory } = context;
   const input = values["compose-file"].flatMap((name) => name.split(",")).filter((name) => name !== "");
@@ -100,8 +100,8 @@ const defaultFileNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", 
 function findDefaultFiles(directory: string, variables: Variables): readonly string[] {
   const composeFileVariable = variables["COMPOSE_FILE"] ?? "";
   if (composeFileVariable !== "") return composeFileVariable.split(variables["COMPOSE_PATH_SEPARATOR"] || ":");
-  const exists = (name: string): boolean => existsSync(join(directory, name));
-  const base = defaultFileNames.find(exists);
+  const fileExists = (name: string): boolean => existsSync(join(directory, name));
+  const base = defaultFileNames.find(fileExists);
   if (base === undefined) {
     const all = `${defaultFileNames.slice(0, -1).join(", ")} or ${defaultFileNames.at(-1)}`;
     throw new CliError(
@@ -109,7 +109,7 @@ function findDefaultFiles(directory: string, variables: Variables): readonly str
       125,
     );
   }
-  const override = defaultFileNames.map((name) => name.replace(".", ".override.")).find(exists);
+  const override = defaultFileNames.map((name) => name.replace(".", ".override.")).find(fileExists);
   return override === undefined ? [base] : [base, override];
 }
 

@@ -21,8 +21,8 @@ export const list = command({
     const services = await api.get<readonly Service[]>("/services", {
       filters: encodeFilters([], { label: [namespaceLabel] }),
     });
-    const byStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
-    const rows = [...byStack]
+    const servicesByStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
+    const rows = [...servicesByStack]
       .toSorted(([left], [right]) => compareNatural(left, right))
       .map(([name, stackServices]) => ({ Name: name, Services: String(stackServices.length) }));
     const titles = { Name: "NAME", Services: "SERVICES" };

@@ -39,7 +39,7 @@ export async function fetchReferencedNetworks(api: Api, specs: readonly ServiceS
 
 /** Returns the compose keys whose values differ from the existing network. */
 export function findDifferingKeys(found: Network, requested: NetworkRequest): readonly string[] {
-  const differsByKey = {
+  const isDifferentByKey = {
     driver: found.Driver !== requested.Driver,
     enable_ipv6: requested.EnableIPv6 === true && !found.EnableIPv6,
     internal: found.Internal !== requested.Internal,
@@ -53,7 +53,7 @@ export function findDifferingKeys(found: Network, requested: NetworkRequest): re
     ([key, value]) => normalizeOption(found.Options?.[key]) !== normalizeOption(value),
   );
   return [
-    ...Object.entries(differsByKey).flatMap(([key, isDifferent]) => (isDifferent ? [key] : [])),
+    ...Object.entries(isDifferentByKey).flatMap(([key, isDifferent]) => (isDifferent ? [key] : [])),
     ...options.map(([key]) => `driver_opts.${key}`),
   ];
 }

@@ -22,14 +22,16 @@ export async function findUnusedObjects(
   const externalNetworks = Object.entries(compose.networks ?? {}).filter(([, network]) => network?.external);
   const getNames = (objects: readonly [string, Parameters<typeof getObjectName>[2] | null][]): readonly string[] =>
     objects.map(([key, object]) => getObjectName(stack, key, object ?? undefined));
-  const needed = {
+  const neededNamesByKind = {
     network: new Set([...plan.networks.map(({ Name }) => Name), ...getNames(externalNetworks)]),
     secret: new Set(getNames(Object.entries(compose.secrets ?? {}))),
     config: new Set(getNames(Object.entries(compose.configs ?? {}))),
   };
   const candidates = (await listStackObjects(api, stack)).filter(
     ({ kind, name, labels }) =>
-      kind !== "service" && !needed[kind].has(name) && !needed[kind].has(labels[versionLabel] ?? name),
+      kind !== "service" &&
+      !neededNamesByKind[kind].has(name) &&
+      !neededNamesByKind[kind].has(labels[versionLabel] ?? name),
   );
   if (candidates.length === 0) return [];
   const users = (await api.get<readonly Service[]>("/services")).filter(isUser);

@@ -8,7 +8,7 @@ import type { RequestedFile } from "../service/spec/attachment.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { removeIfExists } from "./remove.ts";
 
-type Kind = "secret" | "config";
+type SecretConfigKind = "secret" | "config";
 
 /**
  * The label on every version of a secret or config except the original. The label's value is the name of the original
@@ -18,7 +18,7 @@ export const versionLabel = "skein.version-of";
 
 /** The stored secrets or configs of a stack. */
 export interface StoredVersions {
-  readonly kind: Kind;
+  readonly kind: SecretConfigKind;
   /** Maps the name in the compose file to the name of the newest version. */
   readonly renamed: ReadonlyMap<string, string>;
   /** The versions to remove: all except the newest two. The second newest is kept for a rollback. */
@@ -31,7 +31,7 @@ export interface StoredVersions {
  */
 export async function storeFiles(
   context: Context,
-  kind: Kind,
+  kind: SecretConfigKind,
   specs: readonly SecretOrConfigSpec[],
 ): Promise<StoredVersions> {
   const renamed = new Map<string, string>();
@@ -51,7 +51,11 @@ interface StoredFile {
 }
 
 /** Stores the content as the next version, unless the newest version already has that content. */
-export async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec): Promise<StoredFile> {
+export async function storeFile(
+  context: Context,
+  kind: SecretConfigKind,
+  spec: SecretOrConfigSpec,
+): Promise<StoredFile> {
   const { api, terminal } = context;
   const versions = await listVersions(api, kind, spec.Name);
   const newest = versions.at(-1);
@@ -90,7 +94,7 @@ export interface FilePreview extends StoredFile {
  * secret's content. Instead, this function sends an update with the file's content and the existing labels. If the
  * content differs, the managers reject the update. If it is the same, the update changes nothing.
  */
-export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
+export async function previewFile(api: Api, kind: SecretConfigKind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await listVersions(api, kind, spec.Name);
   const newest = versions.at(-1);
   if (newest === undefined || !(await tryUpdateLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
@@ -128,7 +132,7 @@ export async function removeOutdatedVersions(
 }
 
 /** Lists all versions, oldest first. */
-export async function listVersions(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
+export async function listVersions(api: Api, kind: SecretConfigKind, name: string): Promise<readonly SecretOrConfig[]> {
   const first = await findByName(api, kind, name);
   const filters = encodeFilters([], { label: [`${versionLabel}=${name}`] });
   const labeledVersions = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
@@ -153,7 +157,7 @@ function toVersionSpec(spec: SecretOrConfigSpec, name: string): SecretOrConfigSp
  */
 async function tryUpdateLabels(
   api: Api,
-  kind: Kind,
+  kind: SecretConfigKind,
   { ID, Version, Spec }: SecretOrConfig,
   spec: SecretOrConfigSpec,
 ): Promise<boolean> {
@@ -167,7 +171,7 @@ async function tryUpdateLabels(
   }
 }
 
-async function findByName(api: Api, kind: Kind, name: string): Promise<SecretOrConfig | undefined> {
+async function findByName(api: Api, kind: SecretConfigKind, name: string): Promise<SecretOrConfig | undefined> {
   try {
     return await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(name)}`);
   } catch (error) {

@@ -38,7 +38,7 @@ export const ca = command({
     const { api, terminal } = context;
     const swarm = await api.get<Swarm>("/swarm");
     if (values.rotate !== true) {
-      requireRotate(values);
+      requireRotateFlag(values);
       terminal.print(getRootCertificate(swarm));
       return 0;
     }
@@ -66,7 +66,7 @@ function getRootCertificate({ TLSInfo }: Swarm): string {
   return `${TLSInfo.TrustRoot.trimEnd()}\n`;
 }
 
-function requireRotate(values: FlagValues<typeof caFlags>): void {
+function requireRotateFlag(values: FlagValues<typeof caFlags>): void {
   for (const name of Object.keys(caFlags) as (keyof typeof caFlags)[]) {
     const value = values[name];
     if (value === undefined || (Array.isArray(value) && value.length === 0)) continue;

@@ -53,7 +53,7 @@ export const init = command({
         DefaultAddrPool: pools,
         SubnetSize: values["default-addr-pool-mask-length"] ?? 24,
         ...(values["force-new-cluster"] === true &&
-          getExplicitDefaults(values.autolock, values["default-addr-pool-mask-length"])),
+          getFieldsExplicitlySetToDefault(values.autolock, values["default-addr-pool-mask-length"])),
       },
     });
     terminal.printLine(`Swarm initialized: current node (${nodeId}) is now a manager.`);
@@ -72,7 +72,7 @@ export const init = command({
  * Lists the fields that the user explicitly set to their default value. The docker CLI also sends default values for
  * omitted flags, so the daemon needs this list to distinguish the two cases.
  */
-function getExplicitDefaults(
+function getFieldsExplicitlySetToDefault(
   autolock: boolean | undefined,
   maskLength: number | undefined,
 ): { ExplicitFields?: string[] } {

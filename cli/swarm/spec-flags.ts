@@ -21,10 +21,11 @@ export const specFlags = {
   "snapshot-interval": uintFlag("Number of log entries between Raft snapshots (default 10000)"),
 };
 
-type Sections = Omit<SwarmSpec, "Name" | "Labels">;
+type SwarmSpecSections = Omit<SwarmSpec, "Name" | "Labels">;
 
 /** The request form of a swarm spec. Managers fill in missing fields. */
-interface SwarmSpecRequest extends Readonly<{ [Section in keyof Sections]: Partial<Sections[Section]> }> {
+interface SwarmSpecRequest
+  extends Readonly<{ [Section in keyof SwarmSpecSections]: Partial<SwarmSpecSections[Section]> }> {
   readonly Name?: string;
   readonly Labels: Labels | null;
 }

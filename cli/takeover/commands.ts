@@ -9,7 +9,7 @@ import { installSkein } from "../machine/install.ts";
 import { withLock } from "../machine/lock.ts";
 import { createNodeApi } from "../machine/node-api.ts";
 import { findPackages, packageFlag } from "../machine/package.ts";
-import { createSession, runOnAll, withHint } from "../machine/session.ts";
+import { createSession, runForAllItems, runWithErrorHint } from "../machine/session.ts";
 import { formatSshUrl, parseSshAddress, skeinSocket } from "../ssh/address.ts";
 import { createEngineApi } from "./engine-api.ts";
 import { checkNetwork, createCluster, importObjects, type ServiceCreator } from "./import.ts";
@@ -17,7 +17,7 @@ import { createPlan, ports } from "./plan.ts";
 import { formatPlan } from "./report.ts";
 import { archivePath } from "./scripts.ts";
 import { removeSecretReader } from "./secrets.ts";
-import { readState, type State, writeState } from "./state.ts";
+import { readState, type TakeoverState, writeState } from "./state.ts";
 import {
   discardOutdatedState,
   getFinishSteps,
@@ -91,7 +91,7 @@ export const start = command({
         takeover.state.phase === "swarm"
           ? "The services are still running in Swarm. Fix the problem, and run the command again."
           : describePhase(takeover.state.phase);
-      await withHint(getHint, () => runSteps(takeover, [...preparationSteps, ...getStartSteps(takeover)]));
+      await runWithErrorHint(getHint, () => runSteps(takeover, [...preparationSteps, ...getStartSteps(takeover)]));
     });
     context.terminal.printLine(describePhase("skein"));
     context.terminal.printLine(
@@ -120,7 +120,7 @@ export const back = command({
       if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
       if (phase === "swarm") return await removeSecretReader(takeover);
       await saveSkeinState(takeover);
-      await withHint(
+      await runWithErrorHint(
         () => describePhase("returning"),
         () => runSteps(takeover, getSwitchBackSteps(takeover)),
       );
@@ -159,7 +159,7 @@ export const finish = command({
       });
     }
     if (takeover.state.phase === "finishing")
-      await withHint(
+      await runWithErrorHint(
         () => describePhase("finishing"),
         () => runSteps(takeover, getFinishSteps(takeover)),
       );
@@ -170,7 +170,7 @@ export const finish = command({
   },
 });
 
-function describePhase(phase: State["phase"]): string {
+function describePhase(phase: TakeoverState["phase"]): string {
   const choice =
     "Run `skein takeover start` to move the services to Skein, or `skein takeover back` to return them to Swarm.";
   return {
@@ -185,12 +185,12 @@ function describePhase(phase: State["phase"]): string {
   }[phase];
 }
 
-function isSwarmRemoved({ phase }: State): boolean {
+function isSwarmRemoved({ phase }: TakeoverState): boolean {
   return phase === "finishing" || phase === "finished";
 }
 
 interface Connection extends Takeover {
-  state: State;
+  state: TakeoverState;
   /** False until `takeover start` has saved the takeover state on the manager. */
   hasState: boolean;
   confirmLock: () => Promise<void>;
@@ -205,7 +205,7 @@ async function connect(
   const host = createHost(parseSshAddress(first));
   const hosts = [host, ...others.map(parseSshAddress).map(createHost)] as const;
   const stored = await readState(host);
-  const listRemainingMembers = async ({ nodes, phase }: State): Promise<readonly [Member, ...Member[]]> => {
+  const listRemainingMembers = async ({ nodes, phase }: TakeoverState): Promise<readonly [Member, ...Member[]]> => {
     const addresses = phase === "finished" ? [] : Object.values(nodes).map(({ ssh }) => ssh);
     const [manager, all] = await Promise.all([
       identifyMember(host),
@@ -297,7 +297,7 @@ async function getPreparationSteps(
       title: "Installing Skein",
       run: async () => {
         await takeover.save({ nodes: Object.fromEntries(nodes) });
-        await runOnAll(machines, (machine) => installSkein(machine, catalog, { encrypt }, takeover.session.log));
+        await runForAllItems(machines, (machine) => installSkein(machine, catalog, { encrypt }, takeover.session.log));
       },
     },
     { title: "Creating the Skein cluster", run: () => createCluster(takeover, snapshot) },

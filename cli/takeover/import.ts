@@ -7,7 +7,7 @@ import { requestsEncryption } from "../../model/network/encryption.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { CliError } from "../error.ts";
 import { describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
-import { createNodeApi, undefinedIfNotFound } from "../machine/node-api.ts";
+import { createNodeApi, ignoreNotFound } from "../machine/node-api.ts";
 import { getCliMessage, waitFor } from "../machine/session.ts";
 import { type Plan, ports } from "./plan.ts";
 import { readSecrets } from "./secrets.ts";
@@ -127,7 +127,7 @@ export async function importObjects(
     for (const { ID, Spec } of objects) {
       const old = existing.find((other) => other.Spec.Name === Spec.Name);
       ids[ID] = await withErrorPrefix(`${kind} ${Spec.Name}`, async () => {
-        if (old !== undefined) await undefinedIfNotFound(skein.delete(`/${kind}s/${old.ID}`));
+        if (old !== undefined) await ignoreNotFound(skein.delete(`/${kind}s/${old.ID}`));
         return (await skein.post<{ ID: string }>(`/${kind}s/create`, Spec)).ID;
       });
     }

@@ -7,7 +7,7 @@ import type { Snapshot } from "./snapshot.ts";
 import {
   applyScalingStep,
   getScalingSteps,
-  recordService,
+  toServiceRecord,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,
@@ -130,13 +130,13 @@ describe("stages", () => {
   ])(
     "computes the scaling steps (volume %s, %i replicas, nodes %s, expected steps %s)",
     (source, replicas, layout, expected) => {
-      const stages = getScalingSteps(recordService(createService(replicas, source), createTasks(layout)));
+      const stages = getScalingSteps(toServiceRecord(createService(replicas, source), createTasks(layout)));
       expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
     },
   );
 
   it("adds a replica only after the previous replica has been assigned to a node", () => {
-    const record = recordService(createService(2, "data"), createTasks("ba"));
+    const record = toServiceRecord(createService(2, "data"), createTasks("ba"));
     const stage = { replicas: 1, nodes: ["b"] };
     expect(getNextScalingStep(record, toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
     const first = applyScalingStep(record.spec, stage, ["a", "b", "c"]);
@@ -152,7 +152,7 @@ describe("specs", () => {
     const port = { Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" } as const;
     const service = createService(1, undefined, { EndpointSpec: { Ports: [port] } });
     const Ports = [{ ...port, PublishedPort: 30_000 }];
-    const { spec } = recordService({ ...service, Endpoint: { Spec: {}, Ports } }, []);
+    const { spec } = toServiceRecord({ ...service, Endpoint: { Spec: {}, Ports } }, []);
     expect(
       [spec, toStoppedSwarmSpec(spec), toStoppedSkeinSpec(spec, [30_000])].map(
         ({ EndpointSpec }) => EndpointSpec?.Ports,

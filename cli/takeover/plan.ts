@@ -6,7 +6,7 @@ import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { findSpecError } from "../compose/convert/validate-spec.ts";
-import { withHostName as withName } from "../machine/checks.ts";
+import { prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
 import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import {
@@ -14,9 +14,9 @@ import {
   isActive,
   isEngineSocket,
   isJob,
-  recordService,
   type ServiceRecord,
   toNetworkRequest,
+  toServiceRecord,
 } from "./specs.ts";
 
 /** Skein uses these ports because Docker Swarm occupies the default ports until Swarm is removed. */
@@ -34,7 +34,7 @@ export interface Plan {
 export function createPlan(snapshot: Snapshot, options: { readonly discardsAnonymousVolumes: boolean }): Plan {
   // Plugin services have no container spec.
   const supportedServices = snapshot.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec !== undefined);
-  const services = supportedServices.map((service) => recordService(service, snapshot.tasks));
+  const services = supportedServices.map((service) => toServiceRecord(service, snapshot.tasks));
   const mounts = listVolumeMounts(snapshot);
   const anonymousVolumeMessages = mounts
     .filter(({ name }) => isAnonymousVolumeName(name))
@@ -43,7 +43,7 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
         `service ${service}: ${target} is an anonymous volume, whose files are lost when the task is replaced`,
     );
   const anonymousVolumeHint = "Move the files to a named volume, or pass --discard-anonymous-volumes";
-  const named = Map.groupBy(
+  const mountsByVolumeName = Map.groupBy(
     mounts.filter(({ name }) => !isAnonymousVolumeName(name)),
     ({ name }) => name,
   );
@@ -52,7 +52,7 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
     ...checkNetworks(snapshot),
     ...snapshot.secrets.flatMap(checkSecret),
     ...snapshot.configs.flatMap(({ Spec }) =>
-      withName(`config ${Spec.Name}`, [findError(() => parseSecretOrConfigSpec(Spec))]),
+      withName(`config ${Spec.Name}`, [getValidationError(() => parseSecretOrConfigSpec(Spec))]),
     ),
     ...snapshot.services.flatMap((service) =>
       withName(
@@ -72,7 +72,9 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
   ];
   return {
     services,
-    volumes: new Map([...named].map(([name, users]) => [name, new Set(users.map(({ nodeId }) => nodeId))])),
+    volumes: new Map(
+      [...mountsByVolumeName].map(([name, users]) => [name, new Set(users.map(({ nodeId }) => nodeId))]),
+    ),
     problems: [...new Set(problems)],
     warnings: [...new Set(warnings)],
   };
@@ -118,7 +120,7 @@ function checkNetworks(snapshot: Snapshot): readonly string[] {
   return getUserNetworks(snapshot).flatMap((network) =>
     withName(`network ${network.Name}`, [
       network.Driver === "overlay"
-        ? (findError(() => validateNetworkSpec(parseNetworkSpec(toNetworkRequest(network)))) ??
+        ? (getValidationError(() => validateNetworkSpec(parseNetworkSpec(toNetworkRequest(network)))) ??
           describeNodeOverlap(network, snapshot))
         : `only overlay networks can be taken over, but the driver is ${network.Driver}. Remove the network, and create it in Skein afterwards`,
     ]),
@@ -149,7 +151,7 @@ function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
 }
 
 function checkService(service: Service, { tasks }: Snapshot): readonly (string | false | undefined)[] {
-  const record = recordService(service, tasks);
+  const record = toServiceRecord(service, tasks);
   const { spec } = record;
   const unstableIdPattern =
     spec.Mode.Global === undefined ? /\.(Node\.ID|Service\.ID|Task\.(ID|Name))/ : /\.(Node\.ID|Service\.ID|Task\.)/;
@@ -233,7 +235,7 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
   ];
 }
 
-function findError(validate: () => unknown): string | undefined {
+function getValidationError(validate: () => unknown): string | undefined {
   try {
     validate();
     return undefined;

@@ -4,7 +4,7 @@ import { escapeLine } from "../text/escape.ts";
 import { alignColumns } from "../text/table.ts";
 import { type Plan, ports } from "./plan.ts";
 import { getUserNetworks, type Snapshot } from "./snapshot.ts";
-import { hasNodeData, isJob, type ServiceRecord } from "./specs.ts";
+import { isJob, type ServiceRecord, usesNodeLocalData } from "./specs.ts";
 
 const defaultStopGraceNs = 10e9;
 const defaultHealthIntervalNs = 30e9;
@@ -37,7 +37,7 @@ export function formatPlan(snapshot: Snapshot, { services, volumes, warnings }: 
         spec.Name,
         spec.Labels["com.docker.stack.namespace"] ?? "",
         isJob(spec) ? "job" : `${running}`,
-        hasNodeData(spec) ? (spec.Mode.Global ? "each node" : listNodes(Object.values(slots))) : "",
+        usesNodeLocalData(spec) ? (spec.Mode.Global ? "each node" : listNodes(Object.values(slots))) : "",
         (spec.EndpointSpec?.Ports ?? [])
           .map(({ PublishedPort = "auto", Protocol }) => `${PublishedPort}/${Protocol}`)
           .join(", "),

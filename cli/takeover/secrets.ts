@@ -1,6 +1,6 @@
 import type { SecretOrConfig, Task } from "../../model/api/responses.ts";
 import { CliError } from "../error.ts";
-import { undefinedIfNotFound } from "../machine/node-api.ts";
+import { ignoreNotFound } from "../machine/node-api.ts";
 import { waitFor } from "../machine/session.ts";
 import { scripts } from "./scripts.ts";
 import { secretReaderName } from "./snapshot.ts";
@@ -60,5 +60,5 @@ export async function readSecrets(takeover: Takeover, secrets: readonly SecretOr
 }
 
 export async function removeSecretReader({ swarm }: Takeover): Promise<void> {
-  await undefinedIfNotFound(swarm.delete(`/services/${secretReaderName}`));
+  await ignoreNotFound(swarm.delete(`/services/${secretReaderName}`));
 }

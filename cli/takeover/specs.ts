@@ -17,7 +17,7 @@ export interface ServiceRecord {
   readonly running: number;
 }
 
-export function recordService({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
+export function toServiceRecord({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
   const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
   const slots = running.flatMap(({ Slot, NodeID }) => (Slot && NodeID ? [[`${Slot}`, NodeID] as const] : []));
   // Add the automatically assigned ports to the spec. They must stay the same, because clients already use them.
@@ -52,7 +52,7 @@ export function isEngineSocket(path = ""): boolean {
 }
 
 /** Whether the service's tasks depend on data that is stored on their nodes. */
-export function hasNodeData({ TaskTemplate }: ServiceSpec): boolean {
+export function usesNodeLocalData({ TaskTemplate }: ServiceSpec): boolean {
   const mounts = TaskTemplate.ContainerSpec.Mounts ?? [];
   return hasNodeVolumes(TaskTemplate) || mounts.some(({ Type, Source }) => Type === "bind" && !isEngineSocket(Source));
 }
@@ -76,7 +76,7 @@ export function getScalingSteps({ spec, slots }: ServiceRecord): readonly Scalin
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
   const nodesInSlotOrder = Object.values(slots);
   const nodes = [...new Set(nodesInSlotOrder)];
-  if (replicas === 0 || !hasNodeData(spec)) return [{ replicas }];
+  if (replicas === 0 || !usesNodeLocalData(spec)) return [{ replicas }];
   if (nodesInSlotOrder.length !== replicas) return undefined;
   const hasPerSlotVolume = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) =>
     Source?.includes(".Task.Slot"),

@@ -8,7 +8,7 @@ import type { ServiceRecord } from "./specs.ts";
  * The progress of a takeover, which is stored on one Swarm manager. Each command saves the new phase before it changes
  * any service, so the original specs survive an interruption.
  */
-export interface State {
+export interface TakeoverState {
   /**
    * The current phase. In the phase "swarm", Swarm runs the services. In the phase "skein", Skein runs them. In
    * "starting", the services are moving to Skein. In "returning", they are moving back to Swarm.
@@ -23,17 +23,17 @@ export interface State {
   readonly hashes?: Readonly<Record<string, string>>;
 }
 
-export async function readState(manager: Host): Promise<State | undefined> {
+export async function readState(manager: Host): Promise<TakeoverState | undefined> {
   const text = await manager.run(scripts.readState, [], { isRepeatable: true });
   try {
-    return text === "" ? undefined : (JSON.parse(text) as State); // The cast is safe, because only `writeState` writes this file.
+    return text === "" ? undefined : (JSON.parse(text) as TakeoverState); // The cast is safe, because only `writeState` writes this file.
   } catch {
     // Omit the JSON parser's message, because it could quote a service's environment variables.
     throw new CliError(`${manager.name}: ${statePath} is not valid JSON. Restore the file from a backup`);
   }
 }
 
-export async function writeState(manager: Host, state: State): Promise<void> {
+export async function writeState(manager: Host, state: TakeoverState): Promise<void> {
   await manager.run(scripts.writeState, [hashJson(state)], { stdin: JSON.stringify(state), isRepeatable: true });
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { toStoppedSwarmSpec } from "./specs.ts";
-import type { State } from "./state.ts";
+import type { TakeoverState } from "./state.ts";
 import { discardOutdatedState, saveSkeinState } from "./steps.ts";
 import type { Takeover } from "./takeover.ts";
 
@@ -29,8 +29,8 @@ function createApi(ids: readonly string[], Availability: string, Spec = spec): N
 }
 
 /** Creates a takeover whose stored state places the database on the first node. */
-function createTakeover(phase: State["phase"], swarm: string, skein: string, swarmSpec = spec): Takeover {
-  const state: State = {
+function createTakeover(phase: TakeoverState["phase"], swarm: string, skein: string, swarmSpec = spec): Takeover {
+  const state: TakeoverState = {
     phase,
     nodes: { a: { ssh: "a", isActive: true }, b: { ssh: "b", isActive: true } },
     services: [{ spec, slots: { 1: "a" }, running: 1 }],
@@ -42,7 +42,7 @@ function createTakeover(phase: State["phase"], swarm: string, skein: string, swa
     swarm: createApi(["a", "b"], swarm, swarmSpec),
     skein: createApi(["x", "y"], skein),
     session: { log: () => undefined },
-    save: async (change: Partial<State>) => void Object.assign(state, change),
+    save: async (change: Partial<TakeoverState>) => void Object.assign(state, change),
   } as unknown as Takeover;
 }
 

@@ -2,14 +2,14 @@ import type { Info, Service, Task } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { CliError } from "../error.ts";
-import { throwIfProblems, withHostName as withName } from "../machine/checks.ts";
+import { throwIfProblems, prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { getNodeName, listNodes } from "../machine/cluster.ts";
-import { runOnAll } from "../machine/session.ts";
+import { runForAllItems } from "../machine/session.ts";
 import { abandonUnusedCopies } from "./import.ts";
 import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
 import { scripts } from "./scripts.ts";
 import { readSnapshot, type Snapshot, secretReaderName } from "./snapshot.ts";
-import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord } from "./specs.ts";
+import { getPublishedPorts, isRunning, type ServiceRecord, usesNodeLocalData } from "./specs.ts";
 import { hashJson } from "./state.ts";
 import {
   getApi,
@@ -40,12 +40,12 @@ export async function saveSwarmState(
 ): Promise<void> {
   const snapshot = await readSwarmSnapshot(takeover);
   const plan = createPlan(snapshot, { discardsAnonymousVolumes });
-  const describe = ({ services }: Plan): string =>
+  const hashServiceSpecs = ({ services }: Plan): string =>
     services
       .map(({ spec }) => hashJson(spec))
       .sort()
       .join();
-  if (describe(plan) !== describe(imported) || snapshot.nodes.length !== takeover.members.length)
+  if (hashServiceSpecs(plan) !== hashServiceSpecs(imported) || snapshot.nodes.length !== takeover.members.length)
     throw new CliError("the Swarm was modified while the takeover was being prepared. Suspend all deployments");
   if (plan.problems.length > 0) throw new CliError(plan.problems.join("\n"));
   await abandonUnusedCopies(takeover, plan);
@@ -82,7 +82,7 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
       title: "Removing the temporary constraints",
       run: async () => {
         await restoreSpecs(takeover, "Skein");
-        await runOnAll(takeover.members, ({ host }) => host.run(scripts.removeImage, [secretReaderName]));
+        await runForAllItems(takeover.members, ({ host }) => host.run(scripts.removeImage, [secretReaderName]));
         const services = await takeover.skein.get<readonly Service[]>("/services");
         await takeover.save({
           phase: "skein",
@@ -124,7 +124,7 @@ export async function saveSkeinState(takeover: Takeover): Promise<void> {
           `service ${Spec.Name}: its HTTP routes use ports 80 and 443, which Swarm needs. Remove the routes`,
       ),
   ]);
-  const locatedServices = await locateReplicas(takeover, "Skein");
+  const servicesWithReplicaNodes = await locateReplicas(takeover, "Skein");
   if (state.phase === "skein") {
     const hashes = new Map(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)]));
     const before = new Map(Object.entries(state.hashes ?? {}));
@@ -134,7 +134,7 @@ export async function saveSkeinState(takeover: Takeover): Promise<void> {
         session.log(`Warning: service ${name} was ${change} in Skein. This change is not copied to Swarm`);
     }
   }
-  await takeover.save({ phase: "returning", services: locatedServices });
+  await takeover.save({ phase: "returning", services: servicesWithReplicaNodes });
 }
 
 export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
@@ -177,9 +177,9 @@ async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator): P
   const copies = orchestrator === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
   const toSwarmId = (id = ""): string => Object.keys(state.nodes).find((swarmId) => state.ids[swarmId] === id) ?? id;
   const problems: string[] = [];
-  const locatedServices = state.services.map((record) => {
+  const servicesWithReplicaNodes = state.services.map((record) => {
     const { Name } = record.spec;
-    if (!hasNodeData(record.spec)) return record;
+    if (!usesNodeLocalData(record.spec)) return record;
     const id = services.find(({ Spec }) => Spec.Name === Name)?.ID;
     const started = tasks
       .filter(({ ServiceID, Status }) => ServiceID === id && Status.ContainerStatus?.ContainerID)
@@ -214,7 +214,7 @@ async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator): P
     return { ...record, slots };
   });
   throwIfProblems(problems);
-  return locatedServices;
+  return servicesWithReplicaNodes;
 }
 
 export function getFinishSteps(takeover: Takeover): readonly Step[] {
@@ -234,7 +234,7 @@ export function getFinishSteps(takeover: Takeover): readonly Step[] {
     {
       title: "Removing the workers from Swarm",
       run: () =>
-        runOnAll(
+        runForAllItems(
           members.filter(({ isManager }) => !isManager),
           leave,
         ),
@@ -242,7 +242,7 @@ export function getFinishSteps(takeover: Takeover): readonly Step[] {
     {
       title: "Removing the managers from Swarm",
       run: async () => {
-        await runOnAll(
+        await runForAllItems(
           members.filter(({ isManager }) => isManager),
           leave,
         );

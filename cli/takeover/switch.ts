@@ -10,7 +10,6 @@ import {
   applyScalingStep,
   getPublishedPorts,
   getScalingSteps,
-  hasNodeData,
   isActive,
   isJob,
   isRunning,
@@ -19,6 +18,7 @@ import {
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,
+  usesNodeLocalData,
 } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";
 
@@ -168,15 +168,16 @@ export function getNextScalingStep(
   current: ServiceSpec,
   tasks: readonly Task[],
 ): ScalingStep | undefined {
-  const stages = getScalingSteps(record);
-  if (stages === undefined) throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
+  const scalingSteps = getScalingSteps(record);
+  if (scalingSteps === undefined)
+    throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
   const switchState = current.Labels?.[switchLabel];
-  if (switchState !== "starting") return switchState === "stopped" ? stages[0] : undefined;
+  if (switchState !== "starting") return switchState === "stopped" ? scalingSteps[0] : undefined;
   const replicas = current.Mode.Replicated?.Replicas ?? 0;
   const placedSlots = new Set(
     tasks.filter((task) => task.DesiredState === "running" && isActive(task)).map(({ Slot }) => Slot),
   );
-  return placedSlots.size < replicas ? undefined : stages.find((stage) => stage.replicas > replicas);
+  return placedSlots.size < replicas ? undefined : scalingSteps.find((stage) => stage.replicas > replicas);
 }
 
 function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readonly Task[]): string | undefined {
@@ -187,7 +188,7 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
     return `${started.length} of ${running} tasks are running${error === undefined ? "" : ` (${error})`}`;
   }
   const isMissing =
-    hasNodeData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
+    usesNodeLocalData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
   return isMissing ? "one of the nodes that store the service's data has no running task" : undefined;
 }
 

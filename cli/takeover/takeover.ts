@@ -7,7 +7,7 @@ import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, type Session } from "../machine/session.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import { createEngineApi } from "./engine-api.ts";
-import type { State } from "./state.ts";
+import type { TakeoverState } from "./state.ts";
 
 /** A node of the Swarm. */
 export interface Member {
@@ -30,8 +30,8 @@ export interface Takeover {
   readonly skein: NodeApi;
   /** How long to wait for tasks to stop or start. */
   readonly timeoutMs: number;
-  readonly state: State;
-  save(change: Partial<State>): Promise<void>;
+  readonly state: TakeoverState;
+  save(change: Partial<TakeoverState>): Promise<void>;
   /** Throws if another command has taken the lock. */
   confirmLock(): Promise<void>;
 }
@@ -60,7 +60,7 @@ export async function runSteps({ session, confirmLock }: Takeover, steps: readon
  */
 export async function connectMembers(
   hosts: readonly [Host, ...Host[]],
-  state: State | undefined,
+  state: TakeoverState | undefined,
   createHost: (address: SshAddress) => Host,
 ): Promise<readonly [Member, ...Member[]]> {
   const manager = await identifyMember(hosts[0]);

@@ -2,12 +2,12 @@ import { CliError } from "../error.ts";
 import { escapeControls } from "../text/escape.ts";
 import { formatGoValue, isTrue } from "./value.ts";
 
-type Inputs = readonly unknown[];
+type FunctionArguments = readonly unknown[];
 
 const maxStringLength = 100_000_000;
 
 /** Calls a template function by name. Supports Docker's --format functions and Go's comparison functions. */
-export function callTemplateFunction(name: string, inputs: Inputs): unknown {
+export function callTemplateFunction(name: string, inputs: FunctionArguments): unknown {
   const implementation = isStringFunction(name)
     ? stringFunctions[name]
     : Object.hasOwn(functions, name)
@@ -22,9 +22,9 @@ export function isStringFunction(name: string): boolean {
   return Object.hasOwn(stringFunctions, name);
 }
 
-type Functions = Readonly<Record<string, (inputs: Inputs) => unknown>>;
+type FunctionsByName = Readonly<Record<string, (inputs: FunctionArguments) => unknown>>;
 
-const stringFunctions: Functions = {
+const stringFunctions: FunctionsByName = {
   join: ([list, separator]) => joinWithLimit(toList(list).map(formatGoValue), toText(separator)),
   title: ([value]) => toText(value).replace(/\b\w/g, (letter) => letter.toUpperCase()),
   lower: ([value]) => toText(value).toLowerCase(),
@@ -36,7 +36,7 @@ const stringFunctions: Functions = {
   printf: ([format, ...rest]) => formatPrintf(toText(format), rest),
 };
 
-const functions: Functions = {
+const functions: FunctionsByName = {
   nil: () => null,
   // Escape the result again, because JSON.stringify leaves some terminal control characters unescaped.
   json: ([value]) => escapeControls(JSON.stringify(value ?? null)),
@@ -54,7 +54,7 @@ const functions: Functions = {
   not: ([value]) => !isTrue(value),
 };
 
-function formatPrintf(format: string, inputs: Inputs): string {
+function formatPrintf(format: string, inputs: FunctionArguments): string {
   const rest = [...inputs];
   return format.replace(/%([-+0-9.]*)([sdvqtf%])/g, (_, size: string, verb: string) => {
     if (verb === "%") return "%";

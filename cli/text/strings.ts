@@ -75,14 +75,14 @@ export function findClosestWord(word: string, known: Iterable<string>): string |
   const maxDistance = Math.max(1, Math.floor(word.length / 3));
   const rankedCandidates = [...known]
     .filter((candidate) => Math.abs(candidate.length - word.length) <= maxDistance)
-    .map((candidate) => ({ candidate, distance: editDistance(word, candidate) }))
+    .map((candidate) => ({ candidate, distance: computeEditDistance(word, candidate) }))
     .filter((entry) => entry.distance <= maxDistance)
     .sort((left, right) => left.distance - right.distance || compareStrings(left.candidate, right.candidate));
   return rankedCandidates[0]?.candidate;
 }
 
 /** Computes the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
-function editDistance(left: string, right: string): number {
+function computeEditDistance(left: string, right: string): number {
   const rows: number[][] = [[...Array(right.length + 1).keys()]];
   for (let row = 1; row <= left.length; row += 1) {
     const line = [row];

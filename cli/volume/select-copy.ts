@@ -1,5 +1,5 @@
 import type { VolumeDecision } from "../../model/api/volume-responses.ts";
-import { type Context, command, usageError } from "../command.ts";
+import { type Context, command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
 
@@ -44,7 +44,7 @@ export const forget = command({
 });
 
 function requireNode(node: string | undefined, usage: string): string {
-  if (node === undefined || node === "") throw usageError("skein: the flag --node is required", usage, 1);
+  if (node === undefined || node === "") throw createUsageError("skein: the flag --node is required", usage, 1);
   return node;
 }
 

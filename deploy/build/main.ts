@@ -73,12 +73,12 @@ async function bundle(program: string): Promise<readonly string[]> {
 
 /** Builds the dashboard UI and returns the bundled source files. */
 async function buildDashboard(): Promise<readonly string[]> {
-  const built = await buildPages({
+  const buildResult = await buildPages({
     configFile: `${root}/dashboard/ui/vite.config.ts`,
     logLevel: "error",
     build: { outDir: `${temporaryDirectory}/web` },
   });
-  const outputs = "close" in built ? [] : [built].flat(); // Only a watch-mode build has a "close" method.
+  const outputs = "close" in buildResult ? [] : [buildResult].flat(); // Only a watch-mode build has a "close" method.
   return outputs.flatMap(({ output }) => output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])));
 }
 

@@ -50,9 +50,9 @@ async function listLibraries(file: string, source: string): Promise<readonly (re
 /** Parses the output of ldd. Throws if a library was not found. */
 export function parseLibraries(lddOutput: string): readonly (readonly [string, string])[] {
   return lddOutput.split("\n").flatMap((line): (readonly [string, string])[] => {
-    const missing = /^\s*(\S+) => not found/.exec(line);
-    if (missing !== null)
-      throw new Error(`redis requires the library ${missing[1]}, which is not installed on this host`);
+    const missingLibraryMatch = /^\s*(\S+) => not found/.exec(line);
+    if (missingLibraryMatch !== null)
+      throw new Error(`redis requires the library ${missingLibraryMatch[1]}, which is not installed on this host`);
     const libraryPath = /^\s*\S+ => (\/\S+) \(/.exec(line)?.[1];
     if (libraryPath !== undefined) return [[`/lib/${basename(libraryPath)}`, libraryPath]];
     const loader = /^\s*(\/\S+) \(/.exec(line)?.[1];

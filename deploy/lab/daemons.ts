@@ -97,7 +97,7 @@ type ProgressReporter = (message: string) => void;
  * The increase in CPU time, in hundredths of a second, that shows that a starting daemon is making progress. An idle
  * daemon uses less than this between two checks.
  */
-const minCpuTimeForProgress = 50;
+const minCpuTimeIncrease = 50;
 
 interface Daemon {
   readonly daemon: "engine" | "agent";
@@ -114,22 +114,19 @@ async function waitForDaemon(
   const description = `the ${daemon} on ${host.name} (log: ${log})`;
   let missedChecks = 0;
   let cpuTime = 0;
-  await until(
-    { what: description, timeoutMs, progress: () => Math.floor(cpuTime / minCpuTimeForProgress) },
-    async () => {
-      if (await respondsToPing(socket)) return true;
-      reportProgress(`waiting for the ${daemon} on ${host.name}`);
-      const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
-      cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
-      missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
-      // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
-      // yet.
-      if (missedChecks < maxMissedChecks) return false;
-      throw new Error(
-        `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
-      );
-    },
-  );
+  await until({ what: description, timeoutMs, progress: () => Math.floor(cpuTime / minCpuTimeIncrease) }, async () => {
+    if (await respondsToPing(socket)) return true;
+    reportProgress(`waiting for the ${daemon} on ${host.name}`);
+    const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
+    cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
+    missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
+    // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
+    // yet.
+    if (missedChecks < maxMissedChecks) return false;
+    throw new Error(
+      `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
+    );
+  });
 }
 
 function readLastLines(path: string, lines: number): string {

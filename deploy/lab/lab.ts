@@ -13,7 +13,7 @@ import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot
 import { buildHostCommand, powerOff, powerOn } from "./power.ts";
 import { findHostProcesses, findInitProcesses, readProcesses } from "./processes.ts";
 import { type HostStatus, readHostStatus } from "./status.ts";
-import { removeNetns, setCable, setPacketLoss } from "./underlay.ts";
+import { removeNetns, setLinkState, setPacketLoss } from "./underlay.ts";
 
 export interface UpOptions {
   readonly managers: number;
@@ -174,12 +174,12 @@ export class Lab {
 
   /** Disconnects the host's network cable. */
   cut(host: string): Promise<void> {
-    return setCable(this.host(host), "cut");
+    return setLinkState(this.host(host), "cut");
   }
 
   /** Reconnects the host's network cable. */
   heal(host: string): Promise<void> {
-    return setCable(this.host(host), "healed");
+    return setLinkState(this.host(host), "healed");
   }
 
   /** Drops the given percentage of the host's packets in each direction. Pass 0 to stop dropping. */
@@ -199,7 +199,7 @@ export class Lab {
   async #restoreHost(host: HostPlan): Promise<void> {
     this.#signal(host, "SIGCONT");
     await powerOn(host, this.hosts);
-    await setCable(host, "healed");
+    await setLinkState(host, "healed");
     await setPacketLoss(host, 0);
   }
 

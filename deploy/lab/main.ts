@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { buildDemoImages } from "../images/build.ts";
 import { downloadNewerEngine } from "../setup/newer-engine.ts";
-import { requireReady } from "../setup/setup.ts";
+import { requireLabPrerequisites } from "../setup/setup.ts";
 import { attach } from "../tools/command.ts";
 import { createStepPrinter } from "../tools/steps.ts";
 import { formatTable } from "../tools/table.ts";
@@ -34,7 +34,7 @@ function registerLifecycleCommands(): void {
         const { managers, workers, engine, ipv6Only } = flags;
         const lab = getSelectedLab();
         const steps = createStepPrinter(process.stdout);
-        await requireReady();
+        await requireLabPrerequisites();
         const images = await steps.step("demo images", buildDemoImages);
         await lab.up({ managers, workers, agents: flags.withoutAgent !== true, engine, ipv6Only, images, steps });
       },

@@ -77,8 +77,8 @@ export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly 
     throw new Error(`managers must be an integer from 0 to ${maxManagers}`);
   if (!isValidCount(size.workers, maxWorkers)) throw new Error(`workers must be an integer from 0 to ${maxWorkers}`);
   const hosts = [
-    ...countFromOne(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
-    ...countFromOne(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
+    ...rangeFromOne(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
+    ...rangeFromOne(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
     planHost(lab, "client", "client", 250),
   ].map((host) => (size.ipv6Only === true ? { ...host, address: host.address6 } : host));
   const { engine } = size;
@@ -129,6 +129,6 @@ function isValidCount(value: number, max: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= max;
 }
 
-function countFromOne(count: number): readonly number[] {
+function rangeFromOne(count: number): readonly number[] {
   return Array.from({ length: count }, (_, index) => index + 1);
 }

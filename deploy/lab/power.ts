@@ -6,7 +6,7 @@ import { until } from "../tools/until.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
 import { findHostProcesses, labMarkerVariable, type ProcessInfo, readProcesses } from "./processes.ts";
-import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay, readCable } from "./underlay.ts";
+import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay, readLinkState } from "./underlay.ts";
 
 const initScript = fileURLToPath(new URL("host-init.sh", import.meta.url));
 
@@ -50,7 +50,7 @@ async function isReachable(host: HostPlan, init: ProcessInfo): Promise<boolean> 
     existsSync(outside) && existsSync(inside) && statSync(outside).ino === statSync(inside).ino;
   const { runDirectory, netns } = host;
   const root = `/proc/${init.pid}/root`;
-  if ((await readCable(host)).cable === "absent") return false;
+  if ((await readLinkState(host)).cable === "absent") return false;
   return (
     isSameFile(runDirectory, `${root}${runDirectory}`) && isSameFile(`/run/netns/${netns}`, `/proc/${init.pid}/ns/net`)
   );

@@ -36,8 +36,8 @@ export interface HostProcesses {
 
 /** Finds one host's processes in the process table. */
 export function findHostProcesses(table: readonly ProcessInfo[], host: Pick<HostPlan, "lab" | "name">): HostProcesses {
-  const mark = `${host.lab}/${host.name}`;
-  const init = table.find((row) => row.mark === mark && isInit(row));
+  const hostMarker = `${host.lab}/${host.name}`;
+  const init = table.find((row) => row.mark === hostMarker && isInit(row));
   if (init === undefined) return { init: undefined, engine: undefined, agent: undefined, all: [] };
   const daemons = table.filter((row) => row.parent === init.pid && row.state !== "Z");
   return {

@@ -1,7 +1,7 @@
 import { respondsToPing } from "../tools/unix-http.ts";
 import type { HostPlan } from "./plan.ts";
 import { findHostProcesses, readProcesses } from "./processes.ts";
-import { readCable } from "./underlay.ts";
+import { readLinkState } from "./underlay.ts";
 
 export interface DaemonStatus {
   readonly socket: string;
@@ -45,7 +45,7 @@ export async function readHostStatus(host: HostPlan): Promise<HostStatus> {
     address: host.address,
     address6: host.address6,
     netns: host.netns,
-    ...(await readCable(host)),
+    ...(await readLinkState(host)),
     pid: init?.pid ?? null,
     skein: client ? null : await daemon(host.skeinSocket, host.skeinLog, agent?.pid),
     docker: client ? null : await daemon(host.engineSocket, host.engineLog, engine?.pid),

@@ -25,7 +25,7 @@ export async function ensureUnderlay(lab: string): Promise<void> {
     "link set lo up",
     "link add underlay type bridge forward_delay 0 mcast_snooping 0",
     `address add ${router.address}/${router.prefix} dev underlay`,
-    ...ifIpv6Supported(`address add ${router.address6}/${router.prefix6} dev underlay nodad`),
+    ...includeIfIpv6Supported(`address add ${router.address6}/${router.prefix6} dev underlay nodad`),
     "link set underlay up",
   ]);
 }
@@ -45,7 +45,7 @@ export async function connectToUnderlay(host: HostPlan): Promise<void> {
     ...(hasIpv4(host)
       ? [`address add ${host.address}/${router.prefix} dev eth0`, `route add default via ${router.address}`]
       : []),
-    ...ifIpv6Supported(
+    ...includeIfIpv6Supported(
       `address add ${host.address6}/${router.prefix6} dev eth0 nodad`,
       `route add default via ${router.address6}`,
     ),
@@ -60,7 +60,7 @@ export async function disconnectFromUnderlay(host: HostPlan): Promise<void> {
 }
 
 /** Disconnects or reconnects the host's cable at the bridge. The host sees a link without carrier. */
-export async function setCable(host: HostPlan, state: "cut" | "healed"): Promise<void> {
+export async function setLinkState(host: HostPlan, state: "cut" | "healed"): Promise<void> {
   const { underlay } = getLabPaths(host.lab);
   await run(["ip", "-n", underlay, "link", "set", host.name, state === "cut" ? "down" : "up"]);
 }
@@ -80,7 +80,9 @@ export async function setPacketLoss(host: HostPlan, percent: number): Promise<vo
 }
 
 /** Reads the state of the host's simulated network cable. */
-export async function readCable(host: HostPlan): Promise<{ cable: "absent" | "cut" | "healed"; dropPercent: number }> {
+export async function readLinkState(
+  host: HostPlan,
+): Promise<{ cable: "absent" | "cut" | "healed"; dropPercent: number }> {
   const { underlay } = getLabPaths(host.lab);
   const link = await attempt(["ip", "-n", underlay, "-o", "link", "show", host.name]);
   if (link.code !== 0) return { cable: "absent", dropPercent: 0 };
@@ -96,7 +98,7 @@ export async function removeNetns(netns: string): Promise<void> {
 }
 
 /** Returns the given lines if this kernel supports IPv6. Otherwise returns no lines, and the lab uses only IPv4. */
-function ifIpv6Supported(...lines: readonly string[]): readonly string[] {
+function includeIfIpv6Supported(...lines: readonly string[]): readonly string[] {
   return existsSync("/proc/sys/net/ipv6/conf/all") ? lines : [];
 }
 

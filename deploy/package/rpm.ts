@@ -24,9 +24,9 @@ export async function buildRpm(staged: StagedPackage, directory: string): Promis
       skein_version: version,
       skein_prerm: `${workDirectory}/prerm`,
     };
-    const defines = Object.entries(macros).map(([macro, value]) => `--define=${macro} ${value}`);
+    const defineArgs = Object.entries(macros).map(([macro, value]) => `--define=${macro} ${value}`);
     const spec = `${import.meta.dirname}/rpm/skein.spec`;
-    await run(["rpmbuild", "-bb", `--target=${architecture.rpm}-linux`, ...defines, spec], {
+    await run(["rpmbuild", "-bb", `--target=${architecture.rpm}-linux`, ...defineArgs, spec], {
       env: { SKEIN_STAGED: tree.root },
     });
     copyFileSync(`${workDirectory}/RPMS/${architecture.rpm}/${name}`, `${directory}/${name}`);

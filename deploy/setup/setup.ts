@@ -30,7 +30,7 @@ export async function setUp(steps: Steps, more: readonly Requirement[] = []): Pr
 }
 
 /** Throws SetupError if the lab cannot run on this machine. Installs nothing. */
-export async function requireReady(): Promise<void> {
+export async function requireLabPrerequisites(): Promise<void> {
   const host = await inspectHost();
   const plan = planSetup(host);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);

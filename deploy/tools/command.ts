@@ -59,11 +59,11 @@ export function attach(argv: readonly string[], options: CommandOptions = {}): P
   return new Promise((resolve, reject) => {
     const [program = "", ...rest] = argv;
     const child = spawn(program, rest, { stdio: "inherit", env: { ...process.env, ...options.env } });
-    const ignore = (): void => {}; // Ignore Ctrl-C, which the child receives as well. This process must keep running so that it can return the child's exit code.
-    process.on("SIGINT", ignore);
+    const ignoreSignal = (): void => {}; // Ignore Ctrl-C, which the child receives as well. This process must keep running so that it can return the child's exit code.
+    process.on("SIGINT", ignoreSignal);
     child.on("error", reject);
     child.on("close", (code, signal) => {
-      process.off("SIGINT", ignore);
+      process.off("SIGINT", ignoreSignal);
       resolve(code ?? toSignalExitCode(signal));
     });
   });

@@ -39,7 +39,7 @@ export class Server {
   async start(image: DiskImage): Promise<void> {
     await this.#network.addTap(this.hostname);
     // The kernel kills QEMU if this process dies without calling `stop`.
-    const command = ["--pdeathsig", "KILL", ...this.#network.wrap(this.#qemuCommand(image))];
+    const command = ["--pdeathsig", "KILL", ...this.#network.wrap(this.#buildQemuCommand(image))];
     const qemu = spawn("setpriv", command, { stdio: ["ignore", "pipe", "pipe"] });
     const record = (text: string): void => {
       this.#console += text.replaceAll("\r", "");
@@ -113,7 +113,7 @@ export class Server {
     await this.attempt("systemctl is-system-running --wait");
   }
 
-  #qemuCommand({ architecture, kernel, initramfs, disk }: DiskImage): string[] {
+  #buildQemuCommand({ architecture, kernel, initramfs, disk }: DiskImage): string[] {
     const machine = machines[architecture];
     const commandLine = [
       `console=${machine.console} quiet systemd.hostname=${this.hostname}`,

@@ -9,14 +9,14 @@ import { getObjectName, withStackLabel } from "./stack-plan.ts";
 /** Converts a service's volumes to mounts. Nodes create named volumes on first use, with the options in the mount. */
 export function toMounts(stack: string, volumes: readonly Volume[], declared: Compose["volumes"]): readonly Mount[] {
   return volumes.map((volume) => {
-    const base = omitEmpty<Mount>({
+    const baseMount = omitEmpty<Mount>({
       Type: volume.type ?? "volume",
       Target: volume.target,
       ReadOnly: volume.read_only,
       Source: volume.source,
       Consistency: volume.consistency,
     });
-    return { ...base, ...toMountOptions({ stack, volume, declared: declared ?? {} }) };
+    return { ...baseMount, ...toMountOptions({ stack, volume, declared: declared ?? {} }) };
   });
 }
 

@@ -31,7 +31,7 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
       `cannot change the mode of service ${requestedSpec.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
     );
   }
-  const after = mode.kind === "replicated" ? withReplicas(requestedSpec, before) : requestedSpec;
+  const after = mode.kind === "replicated" ? withDefaultReplicaCount(requestedSpec, before) : requestedSpec;
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = requiresRestart(before, after) ? "restart" : "change";
   const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));
@@ -47,7 +47,7 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
 }
 
 /** An autoscaled service keeps its replica count unless the file sets one. */
-function withReplicas(requestedSpec: ServiceSpec, before: ServiceSpec): ServiceSpec {
+function withDefaultReplicaCount(requestedSpec: ServiceSpec, before: ServiceSpec): ServiceSpec {
   if (requestedSpec.Mode.Replicated?.Replicas !== undefined) return requestedSpec;
   return {
     ...requestedSpec,

@@ -3,8 +3,8 @@ import {
   type ConfigReference,
   type ContainerSpec,
   type Healthcheck,
-  nonEmptyLabels,
   omitEmpty,
+  omitEmptyLabels,
   type Placement,
   type PortConfig,
   type Resources,
@@ -21,7 +21,7 @@ import { parseCpus } from "../../text/size.ts";
 import { compareStrings, cut, optionalField } from "../../text/strings.ts";
 import type { Compose, Deploy, Service, UpdateSettings } from "../schema/compose-file.ts";
 import { getHostAccessLabels } from "../schema/host-access.ts";
-import { distinctPorts, getAddressLabels } from "../schema/port.ts";
+import { deduplicatePorts, getAddressLabels } from "../schema/port.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import { toSkeinLabels } from "../schema/skein-keys.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
@@ -30,7 +30,7 @@ import { toMounts } from "./mounts.ts";
 import { type RouteReference, renameRouteReferences } from "./route-references.ts";
 import { getObjectName, imageLabel, withStackLabel } from "./stack-plan.ts";
 
-export interface References {
+export interface FileReferences {
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
   /**
@@ -52,7 +52,7 @@ export function getRequestedFiles(stack: string, service: Service, compose: Comp
  * Builds the same service spec as docker stack deploy. `key` is the service's name in the file. The stack must already
  * have passed `checkStack`.
  */
-export function toServiceSpec(stack: string, key: string, compose: Compose, references: References): ServiceSpec {
+export function toServiceSpec(stack: string, key: string, compose: Compose, references: FileReferences): ServiceSpec {
   const service = compose.services?.[key] ?? {};
   const deploy = service.deploy ?? {};
   const image = getImageName(stack, key, service);
@@ -64,7 +64,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
   return {
     Name: `${stack}_${key}`,
     Labels: {
-      ...toPullLabels(service.pull_policy),
+      ...toPullPolicyLabels(service.pull_policy),
       ...getAddressLabels(service.ports),
       ...toReleaseDependencies(service, { ...toSkeinLabels(skeinKeys), ...deploy.labels }),
       ...toSkeinLabels(skeinKeys),
@@ -87,7 +87,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
   };
 }
 
-function toContainerSpec(stack: string, service: Service, compose: Compose, references: References): ContainerSpec {
+function toContainerSpec(stack: string, service: Service, compose: Compose, references: FileReferences): ContainerSpec {
   const capabilities = resolveCapabilities(service.cap_add ?? [], service.cap_drop ?? []);
   const dns = omitEmpty({ Nameservers: service.dns, Search: service.dns_search, Options: service.dns_opt });
   return {
@@ -114,7 +114,7 @@ function toContainerSpec(stack: string, service: Service, compose: Compose, refe
       DNSConfig: Object.keys(dns).length === 0 ? undefined : dns,
       Secrets: references.secrets.toSorted((left, right) => compareStrings(left.SecretName, right.SecretName)),
       Configs: references.configs.toSorted((left, right) => compareStrings(left.ConfigName, right.ConfigName)),
-      Sysctls: nonEmptyLabels(service.sysctls),
+      Sysctls: omitEmptyLabels(service.sysctls),
       CapabilityAdd: capabilities.add,
       CapabilityDrop: capabilities.drop,
       Ulimits: toUlimits(service),
@@ -207,7 +207,7 @@ function toPlacement({ placement }: Deploy, platform: string | undefined): Place
   });
 }
 
-function toPullLabels(policy: string | undefined): Readonly<Record<string, string>> {
+function toPullPolicyLabels(policy: string | undefined): Readonly<Record<string, string>> {
   if (policy === "always") return { "skein.pull": "always" };
   return policy === "missing" || policy === "if_not_present" ? { "skein.pull": "missing" } : {};
 }
@@ -236,7 +236,7 @@ function toNetworkAttachments(stack: string, key: string, service: Service, comp
       return {
         Target: target,
         ...(aliases.length === 0 ? {} : { Aliases: aliases }),
-        ...optionalField("DriverOpts", nonEmptyLabels(settings?.driver_opts)),
+        ...optionalField("DriverOpts", omitEmptyLabels(settings?.driver_opts)),
       };
     },
   );
@@ -245,7 +245,7 @@ function toNetworkAttachments(stack: string, key: string, service: Service, comp
 
 function toLogDriver({ logging }: Service) {
   if (logging === undefined) return undefined;
-  return { ...optionalField("Name", logging.driver), ...optionalField("Options", nonEmptyLabels(logging.options)) };
+  return { ...optionalField("Name", logging.driver), ...optionalField("Options", omitEmptyLabels(logging.options)) };
 }
 
 function toServiceMode({ mode = "replicated", replicas }: Deploy): ServiceMode {
@@ -272,7 +272,7 @@ function toUpdateConfig(settings: UpdateSettings | undefined): UpdateConfig | un
 }
 
 function toPortConfigs(service: Service): readonly PortConfig[] {
-  return distinctPorts(service.ports ?? [])
+  return deduplicatePorts(service.ports ?? [])
     .map((port) =>
       omitEmpty<PortConfig>({
         Protocol: port.protocol,

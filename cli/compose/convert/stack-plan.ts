@@ -19,7 +19,7 @@ export interface StackPlan {
   readonly configs: readonly SecretOrConfigSpec[];
 }
 
-interface Pool {
+interface IpamPool {
   readonly Subnet: string;
   readonly Gateway?: string;
   readonly IPRange?: string;
@@ -33,7 +33,7 @@ export interface NetworkRequest {
   readonly IPAM?: {
     readonly Driver: string;
     readonly Options: Readonly<Record<string, string>> | null;
-    readonly Config: readonly Pool[];
+    readonly Config: readonly IpamPool[];
   };
   readonly EnableIPv6?: true;
   readonly Internal: boolean;
@@ -47,7 +47,7 @@ export interface NetworkRequest {
 
 /** Builds the requests for a stack's networks, secrets and configs. `readData` returns a file's content as base64. */
 export function planStack(stack: string, compose: Compose, readData: (file: string) => string): StackPlan {
-  const usedNetworks = getUsedNetworks(compose);
+  const usedNetworks = getUsedNetworkKeys(compose);
   const declaredNetworks = compose.networks ?? {};
   const belongsToStack = (key: string): boolean => !isExternal(declaredNetworks[key] ?? {});
   return {
@@ -79,7 +79,7 @@ export function withStackLabel(stack: string, labels: Readonly<Record<string, st
 }
 
 /** Returns the sorted keys of the networks that services use. A service without networks uses "default". */
-function getUsedNetworks(compose: Compose): readonly string[] {
+function getUsedNetworkKeys(compose: Compose): readonly string[] {
   const keys = Object.values(compose.services ?? {}).flatMap((service) => {
     if (service.network_mode !== undefined) return [];
     const networkKeys = Object.keys(service.networks ?? {});

@@ -8,7 +8,7 @@ import { parseRouteReference } from "./route-references.ts";
 import { toServiceSpec } from "./service-spec.ts";
 
 type Labels = Readonly<Record<string, string>>;
-type Locate = (path: Path) => SourceLocation;
+type SourceLocator = (path: Path) => SourceLocation;
 
 /**
  * Placeholder values for the required route keys. With these values filled in, each remaining key can be validated on
@@ -17,7 +17,7 @@ type Locate = (path: Path) => SourceLocation;
 const placeholderValues = { host: "placeholder.invalid", port: "80" } as const;
 
 /** Records an error at the line of each invalid key under `x-skein.http`. `locate` takes a path within the service. */
-export function checkRoutes(service: Service, compose: Compose, locate: Locate): void {
+export function checkRoutes(service: Service, compose: Compose, locate: SourceLocator): void {
   const keys = service["x-skein"] ?? {};
   const labels = { ...toSkeinLabels(keys), ...service.deploy?.labels };
   const names = new Set<string>();
@@ -51,7 +51,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
  * because the managers only warn about conflicts within a stack. The managers cannot reject such a conflict, because a
  * deploy updates the stack's services one at a time.
  */
-export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
+export function checkRouteConflicts(stack: string, compose: Compose, locate: SourceLocator): void {
   const hostClaims = Object.keys(compose.services ?? {}).flatMap((key) => {
     const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
     return listHostClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
@@ -62,7 +62,7 @@ export function checkRouteConflicts(stack: string, compose: Compose, locate: Loc
         .slice(0, index)
         .flatMap((other) => findClaimConflict(claim, other, `service ${other.key}`) ?? []);
       if (conflict === undefined) continue;
-      const locateInService: Locate = (path) => locate(["services", key, ...path]);
+      const locateInService: SourceLocator = (path) => locate(["services", key, ...path]);
       const location =
         compose.services?.[key]?.deploy?.labels?.[claim.label] === undefined
           ? locateKey(claim.label.slice("skein.".length), locateInService)
@@ -94,7 +94,7 @@ function findRouteError(labels: Labels): string | undefined {
  * Returns the location of a flattened key. The file may write the key as nested mappings, as one dotted key, or as a
  * mix of both.
  */
-function locateKey(key: string, locate: Locate): SourceLocation {
+function locateKey(key: string, locate: SourceLocator): SourceLocation {
   const [first = "", ...rest] = key.split(".");
   const candidatePaths = [[first, ...rest], [key], [first, rest.join(".")], key.split(/\.(?=[^.]*$)/)];
   const locations = candidatePaths.map((path) => locate(["x-skein", ...path]));

@@ -18,11 +18,11 @@ interface SpecError {
  * valid.
  */
 export function findSpecError(sent: ServiceSpec): SpecError | undefined {
-  const reason = validate(sent);
+  const reason = getValidationError(sent);
   return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };
 }
 
-function validate(sent: ServiceSpec): string | undefined {
+function getValidationError(sent: ServiceSpec): string | undefined {
   try {
     const spec = parseServiceSpec(sent);
     validateServiceSpec(spec);
@@ -42,15 +42,15 @@ function validate(sent: ServiceSpec): string | undefined {
 function locateError(spec: ServiceSpec, reason: string): Path {
   // The image cannot be removed, because it is a required field. Replace it with a valid image instead.
   const { TaskTemplate: task } = spec;
-  const withValidImage = {
+  const specWithValidImage = {
     ...spec,
     TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Image: "image" } },
   };
-  if (validate(withValidImage) !== reason) return ["image"];
+  if (getValidationError(specWithValidImage) !== reason) return ["image"];
   for (const [key, ...fields] of specFieldsByKey) {
     const paths = fields.map((field) => field.split("."));
     if (paths.every((path) => getValueAt(spec, path) === undefined)) continue;
-    if (validate(paths.reduce(withoutValueAt<ServiceSpec>, spec)) !== reason) return key.split(".");
+    if (getValidationError(paths.reduce(withoutValueAt<ServiceSpec>, spec)) !== reason) return key.split(".");
   }
   return [];
 }

@@ -3,7 +3,7 @@ import { parseDuration } from "../../text/duration.ts";
 import { type LoadResult, throwIfErrors } from "../load/loader.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { isExternal } from "../schema/parsers.ts";
-import { distinctPorts } from "../schema/port.ts";
+import { deduplicatePorts } from "../schema/port.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
 import { addError, attempt, fail, findLocation, type Path, type SourceLocation } from "../source-location.ts";
@@ -19,9 +19,9 @@ import { findSpecError } from "./validate-spec.ts";
  */
 
 /** Returns a file's content as base64. Throws CliError if the file does not exist. */
-type ReadData = (path: string) => string;
+type FileDataReader = (path: string) => string;
 
-interface Stack {
+interface StackCheckContext {
   readonly name: string;
   readonly compose: Compose;
   /**
@@ -35,10 +35,14 @@ interface Stack {
  * Validates the stack and returns its networks, secrets and configs. Throws a CliError that lists all errors with their
  * locations.
  */
-export function checkStack(loaded: LoadResult, name: string, readData: ReadData): StackPlan {
+export function checkStack(loaded: LoadResult, name: string, readData: FileDataReader): StackPlan {
   const { diagnostics } = loaded;
   const compose = withoutBuildSecrets(loaded.compose);
-  const stack: Stack = { name, compose, locate: (path, part) => findLocation(diagnostics.files, path, part) };
+  const stack: StackCheckContext = {
+    name,
+    compose,
+    locate: (path, part) => findLocation(diagnostics.files, path, part),
+  };
   const data = new Map<string, string>();
   const read = (path: string): string => {
     const content = data.get(path) ?? readData(path);
@@ -74,12 +78,12 @@ function getNameError(name: string): string | undefined {
 }
 
 /** Records an error at a path within the service. */
-type ReportError = (path: Path, message: string, part?: unknown) => void;
+type ErrorReporter = (path: Path, message: string, part?: unknown) => void;
 
-function checkService(key: string, stack: Stack): void {
+function checkService(key: string, stack: StackCheckContext): void {
   const { [key]: service = {} } = stack.compose.services ?? {};
   const locate = (path: Path, part?: unknown): SourceLocation => stack.locate(["services", key, ...path], part);
-  const reportError: ReportError = (path, message, part) => addError(locate(path, part), message);
+  const reportError: ErrorReporter = (path, message, part) => addError(locate(path, part), message);
   const problem = getNameError(`${stack.name}_${key}`);
   if (problem !== undefined) reportError([], problem);
   if (getImageName(stack.name, key, service) === "")
@@ -97,7 +101,7 @@ function checkService(key: string, stack: Stack): void {
 }
 
 /** Runs the managers' validators on the remaining fields, such as images, templates and labels. */
-function checkSpec(key: string, { name, compose, locate }: Stack): void {
+function checkSpec(key: string, { name, compose, locate }: StackCheckContext): void {
   const requestedFiles = getRequestedFiles(name, compose.services?.[key] ?? {}, compose);
   // Use placeholder IDs, because the secrets and configs do not exist yet.
   const secrets = requestedFiles.secrets.map((usage) => ({
@@ -119,7 +123,7 @@ function checkSpec(key: string, { name, compose, locate }: Stack): void {
   addError(locate(["services", key, ...(isSkeinKey ? ["x-skein"] : specError.path)]), specError.reason);
 }
 
-function checkVolumes(service: Service, { compose }: Stack, reportError: ReportError): void {
+function checkVolumes(service: Service, { compose }: StackCheckContext, reportError: ErrorReporter): void {
   const targets = new Set<string>();
   for (const volume of getAllVolumes(service)) {
     const { type, source = "", target = "" } = volume;
@@ -135,7 +139,11 @@ function checkVolumes(service: Service, { compose }: Stack, reportError: ReportE
 /** Predefined engine networks that cannot be combined with any other network. */
 const exclusiveNetworks = ["host", "none"];
 
-function checkNetworks(service: Service, { name: stack, compose }: Stack, reportError: ReportError): void {
+function checkNetworks(
+  service: Service,
+  { name: stack, compose }: StackCheckContext,
+  reportError: ErrorReporter,
+): void {
   const names = Object.keys(service.networks ?? {});
   for (const name of names) {
     if (name === "default" || Object.hasOwn(compose.networks ?? {}, name)) continue;
@@ -157,8 +165,8 @@ function checkNetworks(service: Service, { name: stack, compose }: Stack, report
 function checkFileReferences(
   kind: "secrets" | "configs",
   service: Service,
-  { compose }: Stack,
-  reportError: ReportError,
+  { compose }: StackCheckContext,
+  reportError: ErrorReporter,
 ): void {
   const targets = new Map<string, string>();
   for (const usage of service[kind] ?? []) {
@@ -174,9 +182,9 @@ function checkFileReferences(
   }
 }
 
-function checkPorts({ ports = [], deploy }: Service, reportError: ReportError): void {
+function checkPorts({ ports = [], deploy }: Service, reportError: ErrorReporter): void {
   const seenPublishedPorts = new Set<string>();
-  for (const port of distinctPorts(ports)) {
+  for (const port of deduplicatePorts(ports)) {
     const name = `${port.published}/${port.protocol ?? "tcp"}`;
     if (deploy?.endpoint_mode === "dnsrr" && port.mode !== "host") {
       reportError(
@@ -192,7 +200,7 @@ function checkPorts({ ports = [], deploy }: Service, reportError: ReportError): 
   }
 }
 
-function checkMode({ deploy }: Service, reportError: ReportError): void {
+function checkMode({ deploy }: Service, reportError: ErrorReporter): void {
   const { mode = "replicated", replicas } = deploy ?? {};
   if (mode.startsWith("global") && replicas !== undefined) {
     reportError(
@@ -208,9 +216,9 @@ function checkMode({ deploy }: Service, reportError: ReportError): void {
   }
 }
 
-const millisecond = 1e6;
+const nanosPerMillisecond = 1e6;
 
-function checkHostResources(service: Service, reportError: ReportError): void {
+function checkHostResources(service: Service, reportError: ErrorReporter): void {
   const { memswap_limit: total = 0, deploy, gpus, healthcheck } = service;
   const { limits: resourceLimits, reservations } = deploy?.resources ?? {};
   if (total !== 0 && (resourceLimits?.memory ?? 0) === 0) reportError(["memswap_limit"], "requires mem_limit");
@@ -222,11 +230,11 @@ function checkHostResources(service: Service, reportError: ReportError): void {
   }
   for (const key of ["interval", "timeout", "start_period", "start_interval"] as const) {
     const nanos = parseDuration(healthcheck?.[key] ?? "0");
-    if (nanos > 0 && nanos < millisecond) reportError(["healthcheck", key], "must be at least 1ms");
+    if (nanos > 0 && nanos < nanosPerMillisecond) reportError(["healthcheck", key], "must be at least 1ms");
   }
 }
 
-function checkFiles(kind: "secret" | "config", stack: Stack, read: ReadData): void {
+function checkFiles(kind: "secret" | "config", stack: StackCheckContext, read: FileDataReader): void {
   const section = `${kind}s` as const;
   for (const [key, object] of Object.entries(stack.compose[section] ?? {})) {
     if (isExternal(object)) continue;
@@ -239,12 +247,12 @@ function checkFiles(kind: "secret" | "config", stack: Stack, read: ReadData): vo
   }
 }
 
-interface Content {
+interface ContentCheckContext {
   readonly location: SourceLocation;
-  readonly read: ReadData;
+  readonly read: FileDataReader;
 }
 
-function checkContent(kind: "secret" | "config", object: FileObject, { location, read }: Content): void {
+function checkContent(kind: "secret" | "config", object: FileObject, { location, read }: ContentCheckContext): void {
   const { file, content, environment, value } = object;
   const contentSourceKeys = (["file", "content", "environment"] as const).filter((at) => object[at] !== undefined);
   if (contentSourceKeys.length === 0) fail(location, "requires either file or external: true");
@@ -254,8 +262,8 @@ function checkContent(kind: "secret" | "config", object: FileObject, { location,
     fail(location, `environment variable ${environment} is not set`);
   }
   const bytes = file === undefined ? new TextEncoder().encode(content ?? value ?? "").length : atob(read(file)).length;
-  const bytesMax = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
+  const maxBytes = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
   if (bytes === 0) addError(location, `a ${kind} cannot be empty`);
-  if (bytes >= bytesMax)
-    addError(location, `too large (${bytes} bytes): a ${kind} must be smaller than ${bytesMax} bytes`);
+  if (bytes >= maxBytes)
+    addError(location, `too large (${bytes} bytes): a ${kind} must be smaller than ${maxBytes} bytes`);
 }

@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { optionalField } from "../../text/strings.ts";
 import type { Compose, Deploy, Service } from "../schema/compose-file.ts";
 import { serializeGpus } from "../schema/host-access.ts";
-import { withoutValues } from "../schema/secret-config.ts";
+import { omitEnvironmentValues } from "../schema/secret-config.ts";
 import { serializeSecurityOptions } from "../schema/security.ts";
 import { serializeTmpfs } from "../schema/tmpfs.ts";
 import { isMapping } from "../tree.ts";
@@ -17,8 +17,8 @@ export function serializeCompose(compose: Compose, hasVariables: boolean): strin
     version: "3.13",
     ...compose,
     services: Object.fromEntries(services) as unknown,
-    secrets: withoutValues(compose.secrets),
-    configs: withoutValues(compose.configs),
+    secrets: omitEnvironmentValues(compose.secrets),
+    configs: omitEnvironmentValues(compose.configs),
   };
   // Do not use YAML anchors, because they would make the output hard to read.
   const options = { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false };

@@ -176,8 +176,8 @@ function exportVolume(mount: Mount, file: Declarations): unknown {
     volume: { nocopy: VolumeOptions.NoCopy, subpath: VolumeOptions.Subpath },
     tmpfs: { size: exportSize(TmpfsOptions.SizeBytes), mode: TmpfsOptions.Mode?.toString(8) },
   };
-  const isShort = source !== undefined && isSame(options, {}) && !/[:{]/.test(source + Target);
-  if (isShort) return `${source}:${Target}${ReadOnly === true ? ":ro" : ""}`;
+  const canUseShortSyntax = source !== undefined && isSame(options, {}) && !/[:{]/.test(source + Target);
+  if (canUseShortSyntax) return `${source}:${Target}${ReadOnly === true ? ":ro" : ""}`;
   return { type: Type, source, target: Target, read_only: ReadOnly, ...options };
 }
 

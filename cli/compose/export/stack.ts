@@ -29,7 +29,7 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
         comments.push(`# These settings of ${key} cannot be expressed in a compose file: ${omitted}.\n`);
       return [key, service] as const;
     });
-  const document = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
+  const document = omitEmptyValues({ name: stack, services: Object.fromEntries(services), ...file.sections() });
   // YAML 1.1 parsers misread unquoted values such as "no" and "22:22".
   const options = { lineWidth: 0, aliasDuplicateObjects: false, nullStr: "", compat: "yaml-1.1" };
   return comments.join("") + stringify(escapeDollars(document), options);
@@ -107,9 +107,9 @@ function exportNetworkSettings(network: Network): object | undefined {
   };
 }
 
-function withoutEmpty(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutEmpty);
+function omitEmptyValues(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(omitEmptyValues);
   if (!isMapping(value)) return value;
   const nonEmptyEntries = Object.entries(value).filter(([, field]) => !isSame(field, undefined));
-  return Object.fromEntries(nonEmptyEntries.map(([key, field]) => [key, withoutEmpty(field)]));
+  return Object.fromEntries(nonEmptyEntries.map(([key, field]) => [key, omitEmptyValues(field)]));
 }

@@ -3,7 +3,7 @@ import type { Variables } from "../source-location.ts";
 import { expandVariables } from "./interpolate.ts";
 import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 
-export interface NamedText {
+export interface DotenvFile {
   /** The file name shown in messages. */
   readonly name: string;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface NamedText {
  * environment variables and to variables from earlier lines.
  */
 export function parseDotenv(
-  files: readonly NamedText[],
+  files: readonly DotenvFile[],
   {
     variables,
     warnings,
@@ -63,7 +63,7 @@ interface Assignment {
   readonly position: string;
 }
 
-function parseAssignments({ name, text }: NamedText, budget: ParseBudget): readonly Assignment[] {
+function parseAssignments({ name, text }: DotenvFile, budget: ParseBudget): readonly Assignment[] {
   if (text.length > maxFileLength) throw new CliError(`${name}: file is longer than ${maxFileLength} characters`);
   consumeBudget(budget, text.length);
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
@@ -131,7 +131,7 @@ function failAt(position: string, message: string): never {
   throw new CliError(`${position}: ${message}`);
 }
 
-const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
+const escapeSequences: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
 
 /**
  * Prepares a value for interpolation by escaping each dollar sign that does not start a variable. Passwords may contain
@@ -144,5 +144,5 @@ function escapeLiteralDollars(quotedValue: QuotedValue | undefined, raw: string)
 }
 
 function unescapeValue(text: string): string {
-  return text.replace(/\\(.)/g, (_, letter: string) => escapes[letter] ?? letter);
+  return text.replace(/\\(.)/g, (_, letter: string) => escapeSequences[letter] ?? letter);
 }

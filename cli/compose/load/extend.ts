@@ -27,8 +27,9 @@ const budgetPerCopiedLine = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
 export function resolveExtends(services: Services, file: ParsedFile): Services {
-  const find = (name: string): Service | undefined => (Object.hasOwn(services, name) ? services[name] : undefined);
-  const origin: ExtendsSource = { file, find, opened: new Map() };
+  const findService = (name: string): Service | undefined =>
+    Object.hasOwn(services, name) ? services[name] : undefined;
+  const origin: ExtendsSource = { file, find: findService, opened: new Map() };
   const entries = Object.entries(services).map(([name, service]) => {
     const resolved = attempt(getServiceLocation(name, origin), () => resolveService(service, name, origin, []));
     return [name, resolved ?? service] as const;
@@ -42,15 +43,18 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   if (base === undefined) return local;
   const location = childLocation(getServiceLocation(name, origin), "extends");
   const chain = [...ancestors, describeService(name, origin)];
-  const from = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
+  const baseSource = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
   const baseName = base.service ?? fail(location, "service is required");
-  if (chain.includes(describeService(baseName, from))) {
-    fail(location, `circular extends between services: ${[...chain, describeService(baseName, from)].join(", ")}`);
+  if (chain.includes(describeService(baseName, baseSource))) {
+    fail(
+      location,
+      `circular extends between services: ${[...chain, describeService(baseName, baseSource)].join(", ")}`,
+    );
   }
   if (chain.length > maxChainLength) fail(location, `the extends chain is longer than ${maxChainLength} services`);
   const baseService =
-    from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
-  const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
+    baseSource.find(baseName) ?? fail(location, `service "${baseName}" not found in ${baseSource.file.source.file}`);
+  const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, baseSource, chain) } };
   consumeBudget(location.source.budget, budgetPerCopiedLine * estimateLineCount(inheritedCompose.services[name] ?? {}));
   // An !override or !reset tag on a whole service discards that service's definition from earlier files. Values
   // inherited through `extends` are still kept.
@@ -90,11 +94,11 @@ function openExtendsSource(path: string, location: SourceLocation, opened: Exten
   if (cachedSource !== undefined) return cachedSource;
   const file = openReferencedFile(absolutePath, location, { directory: dirname(absolutePath) });
   const services = new Map<string, Service | undefined>();
-  const find = (name: string): Service | undefined => {
+  const findService = (name: string): Service | undefined => {
     if (!services.has(name)) services.set(name, readService(file, name));
     return services.get(name);
   };
-  const origin = { file, find, opened };
+  const origin = { file, find: findService, opened };
   opened.set(absolutePath, origin);
   return origin;
 }

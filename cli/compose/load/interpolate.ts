@@ -15,7 +15,7 @@ export function interpolate(value: unknown, location: SourceLocation): unknown {
 }
 
 /** Receives interpolation errors and warnings. */
-interface Reporter {
+interface InterpolationReporter {
   readonly fail: (message: string) => never;
   readonly warn: (message: string) => void;
   readonly budget: ParseBudget;
@@ -24,7 +24,7 @@ interface Reporter {
 /** The maximum nesting depth of default values. */
 const maxDepth = 20;
 
-function createReporter(location: SourceLocation): Reporter {
+function createReporter(location: SourceLocation): InterpolationReporter {
   return {
     fail: (message) => fail(location, message),
     warn: (message) => warn(location, message),
@@ -36,15 +36,15 @@ function createReporter(location: SourceLocation): Reporter {
  * Expands $V ${V} ${V:-d} ${V-d} ${V:?e} ${V?e} ${V:+a} ${V+a}, and $$ for a literal dollar sign. Defaults may contain
  * variables.
  */
-export function expandVariables(text: string, variables: Variables, report: Reporter, depth = 0): string {
+export function expandVariables(text: string, variables: Variables, report: InterpolationReporter, depth = 0): string {
   if (depth > maxDepth) report.fail(`variables are nested more than ${maxDepth} levels deep`);
   let result = "";
   let at = 0;
   while (at < text.length) {
-    const dollar = text.indexOf("$", at);
-    if (dollar < 0) return result + text.slice(at);
-    result += text.slice(at, dollar);
-    const token = readToken(text, dollar, report);
+    const dollarIndex = text.indexOf("$", at);
+    if (dollarIndex < 0) return result + text.slice(at);
+    result += text.slice(at, dollarIndex);
+    const token = readToken(text, dollarIndex, report);
     const value = token.kind === "dollar" ? "$" : resolveVariable(token, variables, { report, depth });
     consumeBudget(report.budget, value.length);
     result += value;
@@ -63,22 +63,28 @@ type Token =
       readonly end: number;
     };
 
-function readToken(text: string, dollar: number, report: Reporter): Token {
-  const rest = text.slice(dollar + 1);
-  if (rest.startsWith("$")) return { kind: "dollar", end: dollar + 2 };
+function readToken(text: string, dollarIndex: number, report: InterpolationReporter): Token {
+  const rest = text.slice(dollarIndex + 1);
+  if (rest.startsWith("$")) return { kind: "dollar", end: dollarIndex + 2 };
   const unbracedName = /^[_a-zA-Z][_a-zA-Z0-9]*/.exec(rest)?.[0];
   if (unbracedName !== undefined) {
-    return { kind: "variable", name: unbracedName, operator: "", operand: "", end: dollar + 1 + unbracedName.length };
+    return {
+      kind: "variable",
+      name: unbracedName,
+      operator: "",
+      operand: "",
+      end: dollarIndex + 1 + unbracedName.length,
+    };
   }
   // As the Compose Specification requires, a dollar sign that does not start a variable is kept. Examples are $(date),
   // $? and $1.
-  if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
+  if (!rest.startsWith("{")) return { kind: "dollar", end: dollarIndex + 1 };
   const closingBraceIndex = findClosingBrace(rest);
   const body = rest.slice(1, Math.max(closingBraceIndex, 1));
   const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
   if (name === undefined)
     return report.fail(`invalid variable in ${JSON.stringify(truncate(text, 200))}: use $$ for a literal dollar sign`);
-  return { kind: "variable", name, operator, operand, end: dollar + 1 + closingBraceIndex + 1 };
+  return { kind: "variable", name, operator, operand, end: dollarIndex + 1 + closingBraceIndex + 1 };
 }
 
 function findClosingBrace(text: string): number {
@@ -96,7 +102,7 @@ function findClosingBrace(text: string): number {
 function resolveVariable(
   { name, operator, operand }: Extract<Token, { kind: "variable" }>,
   variables: Variables,
-  { report, depth }: { readonly report: Reporter; readonly depth: number },
+  { report, depth }: { readonly report: InterpolationReporter; readonly depth: number },
 ): string {
   const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
   const expandOperand = (): string => expandVariables(operand, variables, report, depth + 1);

@@ -24,8 +24,8 @@ interface LinkContext {
  */
 export function convertLinksToAliases(context: LinkContext): Services {
   const { services, locate } = context;
-  const links = Object.entries(services).flatMap(([from, { links: sourceNetworks = [] }]) =>
-    sourceNetworks.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
+  const links = Object.entries(services).flatMap(([from, { links: declaredLinks = [] }]) =>
+    declaredLinks.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
   );
   const aliases = links.map(({ alias }) => alias).filter(({ name, target }) => name !== target);
   const owners = indexDnsNames(services, aliases);
@@ -39,9 +39,9 @@ export function convertLinksToAliases(context: LinkContext): Services {
       `cannot use "${name}" as an alias for ${target}: it already refers to ${other} on their shared network`,
     );
   }
-  const byTarget = Map.groupBy(aliases, ({ target }) => target);
+  const aliasesByTarget = Map.groupBy(aliases, ({ target }) => target);
   const entries = Object.entries(services).map(([name, { links: _, ...service }]): [string, Service] => {
-    return [name, (byTarget.get(name) ?? []).reduce(withAlias, service)];
+    return [name, (aliasesByTarget.get(name) ?? []).reduce(withAlias, service)];
   });
   return Object.fromEntries(entries);
 }

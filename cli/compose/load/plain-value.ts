@@ -51,19 +51,19 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
     }
     const before = budget.remaining;
     consumeBudget(budget, parseCostPerValue);
-    const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : toScalar(node);
+    const value = isMap(node) ? convertMapping(node, at) : isSeq(node) ? convertList(node, at) : toScalar(node);
     if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
       anchors.set(node.anchor, { value, budget: before - budget.remaining });
     }
     return value;
   };
 
-  const list = (node: { readonly items: readonly unknown[] }, at: PathNode | undefined): readonly unknown[] => {
+  const convertList = (node: { readonly items: readonly unknown[] }, at: PathNode | undefined): readonly unknown[] => {
     checkCount(node, node.items.length);
     return node.items.map((item, index) => read(item, childPath(at, index)));
   };
 
-  const mapping = (node: YAMLMap, at: PathNode | undefined): object => {
+  const convertMapping = (node: YAMLMap, at: PathNode | undefined): object => {
     const entries = new Map<string, unknown>();
     const seenKeys = new Set<unknown>();
     checkCount(node, node.items.length);

@@ -18,19 +18,24 @@ type Include = NonNullable<Compose["include"]>[number];
  * indirectly include `files`.
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
-  let merged: Compose | undefined;
+  let mergedProject: Compose | undefined;
   for (const file of files) {
     file.source.files.push(file.source);
     const { include = [], ...local } = readFile(file);
     let project: Compose = { ...local, services: resolveExtends(local.services ?? {}, file) };
     for (const [index, entry] of include.entries()) {
       const location: SourceLocation = { path: ["include", index], source: file.source };
-      const included = attempt(location, () => readIncludedProject(entry, location, [...ancestors, file.source]));
-      if (included !== undefined) project = mergeIncludedProject(project, included, location);
+      const includedProject = attempt(location, () =>
+        readIncludedProject(entry, location, [...ancestors, file.source]),
+      );
+      if (includedProject !== undefined) project = mergeIncludedProject(project, includedProject, location);
     }
-    merged = merged === undefined ? project : mergeCompose(omitReplacedPaths(merged, file.source.replaced), project);
+    mergedProject =
+      mergedProject === undefined
+        ? project
+        : mergeCompose(omitReplacedPaths(mergedProject, file.source.replaced), project);
   }
-  return merged ?? {};
+  return mergedProject ?? {};
 }
 
 /**
@@ -81,9 +86,9 @@ const sections = ["services", "networks", "volumes", "secrets", "configs"] as co
  * Merges the objects from an included file into the file that includes it. If both files define an object with the same
  * name, the included object is ignored, because the Compose Specification forbids merging the two objects.
  */
-function mergeIncludedProject(local: Compose, included: Compose, location: SourceLocation): Compose {
+function mergeIncludedProject(local: Compose, includedProject: Compose, location: SourceLocation): Compose {
   const mergedSections = sections.map((section) => {
-    const [ownObjects, includedObjects] = [local[section] ?? {}, included[section] ?? {}];
+    const [ownObjects, includedObjects] = [local[section] ?? {}, includedProject[section] ?? {}];
     for (const [name, object] of Object.entries(includedObjects)) {
       if (!Object.hasOwn(ownObjects, name) || isDeepStrictEqual(ownObjects[name], object)) continue;
       warn(location, `the included ${section}.${name} is ignored, because this name is already defined`);

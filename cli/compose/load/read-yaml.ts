@@ -4,7 +4,7 @@ import { type Diagnostics, formatPath, type LoadContext, type Path, type SourceF
 import { consumeBudget } from "./parse-budget.ts";
 import { getKeySource, toPlainValue } from "./plain-value.ts";
 import { findReplacedPaths } from "./replace-tag.ts";
-import { findMisreadSpace, findYamlMistake } from "./yaml-mistakes.ts";
+import { findMisparsedWhitespace, findYamlMistake } from "./yaml-mistakes.ts";
 
 export interface ParsedFile {
   readonly value: unknown;
@@ -71,8 +71,10 @@ function parseYamlDocument(
     });
     const [problem] = document.errors;
     if (problem === undefined && isMap(document.contents)) {
-      const misreadSpace = findMisreadSpace(document, text);
-      return misreadSpace === undefined ? document : reject(misreadSpace.offset, misreadSpace.message);
+      const misparsedWhitespace = findMisparsedWhitespace(document, text);
+      return misparsedWhitespace === undefined
+        ? document
+        : reject(misparsedWhitespace.offset, misparsedWhitespace.message);
     }
     // Check for common mistakes even if the parser reported no error. With some mistakes, the whole file parses
     // successfully as a single string or comment.

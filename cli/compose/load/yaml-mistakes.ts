@@ -11,7 +11,7 @@ export interface YamlMistake {
 }
 
 /** Matches invisible characters and all spaces other than U+0020. YAML treats these characters like letters. */
-const unusualSpace = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000]/;
+const unusualSpacePattern = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000]/;
 
 const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [
   [/\0/, () => "the file contains NUL bytes, so it is binary or UTF-16: save it as UTF-8"],
@@ -42,7 +42,7 @@ function findTabIndentation(text: string, errorOffset: number): YamlMistake | un
   return { offset: start + found[0].length - 1, message: "the line is indented with a tab: indent with spaces" };
 }
 
-const separator = new RegExp(`^ *(?:- +)?(?:-|[\\w.-]+:)?(?=${unusualSpace.source})`, "m");
+const separator = new RegExp(`^ *(?:- +)?(?:-|[\\w.-]+:)?(?=${unusualSpacePattern.source})`, "m");
 
 /** Finds an unusual space in the indentation of a line, or after its `-` or `key:`. */
 function findUnusualSeparator(text: string): YamlMistake | undefined {
@@ -57,17 +57,17 @@ function findUnusualSeparator(text: string): YamlMistake | undefined {
  * places: inside unquoted keys, at the start and end of unquoted values, and after the colon in text that was meant to
  * be `key: value`.
  */
-export function findMisreadSpace(document: Document, text: string): YamlMistake | undefined {
-  if (!unusualSpace.test(text)) return undefined;
+export function findMisparsedWhitespace(document: Document, text: string): YamlMistake | undefined {
+  if (!unusualSpacePattern.test(text)) return undefined;
   let mistake: YamlMistake | undefined;
   visit(document, {
     Scalar: (role, { type, range }) => {
       if (type !== "PLAIN" || range == null) return undefined;
       const [start, end] = range;
       const source = text.slice(start, end);
-      const startsLine = /(?:^|\n) *$/.test(text.slice(Math.max(0, start - 200), start));
-      const index = source.search(unusualSpace);
-      const isSeparator = startsLine && /^(?:-|[\w.-]+:)$/.test(source.slice(0, index));
+      const isAtLineStart = /(?:^|\n) *$/.test(text.slice(Math.max(0, start - 200), start));
+      const index = source.search(unusualSpacePattern);
+      const isSeparator = isAtLineStart && /^(?:-|[\w.-]+:)$/.test(source.slice(0, index));
       const isAtStartOrEndOfValue = /(?:^|\n *)$/.test(source.slice(0, index)) || source.slice(index + 1).trim() === "";
       if (index < 0 || !(role === "key" || isAtStartOrEndOfValue || isSeparator)) return undefined;
       mistake = { offset: start + index, message: describeSpace(source.charAt(index)) };

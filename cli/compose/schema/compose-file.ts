@@ -5,7 +5,13 @@ import { extraHosts, ulimit } from "./container-values.ts";
 import { dependsOn } from "./depends-on.ts";
 import { environment, environmentFiles, labelFiles } from "./environment.ts";
 import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
-import { explainServiceKey, explainTopLevelKey, ignoredKeys, ignoredValue, warnIgnored } from "./keys.ts";
+import {
+  createIgnoredKeyParser,
+  explainServiceKey,
+  explainTopLevelKey,
+  ignoredKeys,
+  warnAboutIgnoredKey,
+} from "./keys.ts";
 import { network, networkMode, serviceNetworks } from "./network.ts";
 import {
   between,
@@ -242,8 +248,12 @@ const supportedKeys = {
 
 const supportedServiceKeysParser = record(supportedKeys);
 const serviceRecord = record(
-  { ...supportedKeys, ...shorthandKeys, ...Object.fromEntries(ignoredKeys.map((key) => [key, ignoredValue(key)])) },
-  { explain: explainServiceKey, onKey: warnIgnored },
+  {
+    ...supportedKeys,
+    ...shorthandKeys,
+    ...Object.fromEntries(ignoredKeys.map((key) => [key, createIgnoredKeyParser(key)])),
+  },
+  { explain: explainServiceKey, onKey: warnAboutIgnoredKey },
 );
 
 const service: Parser<Service> = (value, location) =>

@@ -44,10 +44,10 @@ export function convertCompletionDependenciesToJobs(services: Services): Service
   return Object.fromEntries(entries);
 }
 
-type LocateInService = (service: string, ...path: readonly string[]) => SourceLocation;
+type ServiceKeyLocator = (service: string, ...path: readonly string[]) => SourceLocation;
 
 /** Rejects undefined and circular dependencies. `disabled` lists the services in inactive profiles. */
-export function checkDependencies(services: Services, disabled: readonly string[], locate: LocateInService): void {
+export function checkDependencies(services: Services, disabled: readonly string[], locate: ServiceKeyLocator): void {
   for (const [name, { depends_on: dependencies = {} }] of Object.entries(services)) {
     for (const [other, { required = true }] of Object.entries(dependencies)) {
       if (!required || Object.hasOwn(services, other) || disabled.includes(other)) continue;
@@ -113,10 +113,11 @@ function findCycle(services: Services, orderedServices: ReadonlySet<string>): re
     Object.keys(services[name]?.depends_on ?? {}).find(
       (other) => Object.hasOwn(services, other) && !orderedServices.has(other),
     );
-  const seen = new Set<string>();
+  const visitedServices = new Set<string>();
   let name = Object.keys(services).find((item) => !orderedServices.has(item));
   if (name === undefined) return [];
-  for (; name !== undefined && !seen.has(name); name = findUnorderedDependency(name)) seen.add(name);
-  const path = [...seen];
+  for (; name !== undefined && !visitedServices.has(name); name = findUnorderedDependency(name))
+    visitedServices.add(name);
+  const path = [...visitedServices];
   return [...path.slice(path.indexOf(name ?? "")), name ?? ""];
 }

@@ -2,7 +2,7 @@ import { resolve } from "node:path/posix";
 import { CliError } from "../../error.ts";
 import { parseEnvFile } from "../../service/spec/environment.ts";
 import { cut, parseKeyValues } from "../../text/strings.ts";
-import { type NamedText, parseDotenv, parseQuotedValue } from "../load/dotenv.ts";
+import { type DotenvFile, parseDotenv, parseQuotedValue } from "../load/dotenv.ts";
 import { consumeBudget, ParseLimitError } from "../load/parse-budget.ts";
 import { fail, type SourceLocation, type Variables, warn } from "../source-location.ts";
 import { bool, listOf, nullablePairs, oneOfStrings, type Parser, record, stringOrList, text } from "./parsers.ts";
@@ -47,7 +47,7 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
   if (format === "raw") return parseEnvFile(content, location.source.variables, path);
   const { singleLine, multiLine } = splitMultilineValues(content);
   const lines = parseEnvFile(singleLine, location.source.variables, path);
-  warnIfComposeDiffers(parseKeyValues(lines), { name: path, text: singleLine }, location);
+  warnIfDockerComposeParsesDifferently(parseKeyValues(lines), { name: path, text: singleLine }, location);
   const extraLines = Object.entries(parseDotenv([{ name: path, text: multiLine }], location.source));
   return [...lines, ...extraLines.map(([key, read]) => `${key}=${read}`)];
 };
@@ -77,9 +77,9 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
  * Warns if docker compose and docker stack deploy would read a value differently. docker stack deploy reads values
  * literally, whereas docker compose interprets them. The difference is easy to miss, especially in a password.
  */
-function warnIfComposeDiffers(
+function warnIfDockerComposeParsesDifferently(
   literalValues: Readonly<Record<string, string>>,
-  file: NamedText,
+  file: DotenvFile,
   location: SourceLocation,
 ): void {
   const read = tryParseDotenv(file, location);
@@ -92,7 +92,7 @@ function warnIfComposeDiffers(
 }
 
 /** Returns the variables that docker compose would read from the file, or undefined if it would reject the file. */
-function tryParseDotenv(file: NamedText, { source }: SourceLocation) {
+function tryParseDotenv(file: DotenvFile, { source }: SourceLocation) {
   try {
     return parseDotenv([file], { ...source, warnings: [] });
   } catch (error) {

@@ -6,13 +6,13 @@ import type { Parser } from "./parsers.ts";
  * warning with the key's location, or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
-const anyNodeReason = "a stack's tasks can run on any node";
+const runsOnAnyNodeReason = "a stack's tasks can run on any node";
 const ignoredKeyReasons: Readonly<Record<string, string>> = {
   annotations: "not supported by services; use labels",
   attach: "use skein service logs to view task output",
   cgroup_parent: "not supported by services",
   cgroupns_mode: "not supported by services",
-  container_name: `${anyNodeReason}, so containers are named after their service, slot and task`,
+  container_name: `${runsOnAnyNodeReason}, so containers are named after their service, slot and task`,
   develop: "only docker compose supports watching files",
   domainname: "not supported by services; append the domain to hostname",
   expose: "services on the same network can reach each other on all ports",
@@ -47,7 +47,7 @@ const unsupportedKeyHints: Readonly<Record<string, string>> = {
 };
 
 /** Keys that are accepted only with their default value. */
-const defaultOnlyKeys: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
+const keysAcceptingOnlyDefaults: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
   cgroup: ["private", "remove this key; containers always have a private cgroup namespace"],
   isolation: ["default", "this requires Windows nodes; remove this key"],
   oom_kill_disable: [false, "use deploy.resources.reservations.memory and oom_score_adj"],
@@ -56,17 +56,20 @@ const defaultOnlyKeys: Readonly<Record<string, readonly [usual: unknown, instead
 };
 
 /** Service keys that are accepted but have no effect. */
-export const ignoredKeys: readonly string[] = [...Object.keys(ignoredKeyReasons), ...Object.keys(defaultOnlyKeys)];
+export const ignoredKeys: readonly string[] = [
+  ...Object.keys(ignoredKeyReasons),
+  ...Object.keys(keysAcceptingOnlyDefaults),
+];
 
 /** Warns if the key has no effect. */
-export function warnIgnored(key: string, location: SourceLocation): void {
+export function warnAboutIgnoredKey(key: string, location: SourceLocation): void {
   const reason = ignoredKeyReasons[key];
   if (reason !== undefined) warn(location, `ignored: ${reason}`);
 }
 
 /** Validates the value of a key that is accepted but has no effect. */
-export function ignoredValue(key: string): Parser<unknown> {
-  const [defaultValue, hint] = defaultOnlyKeys[key] ?? [];
+export function createIgnoredKeyParser(key: string): Parser<unknown> {
+  const [defaultValue, hint] = keysAcceptingOnlyDefaults[key] ?? [];
   if (hint === undefined) return () => undefined;
   return (value, location) => {
     if (value !== defaultValue && String(value) !== String(defaultValue))

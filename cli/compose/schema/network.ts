@@ -20,15 +20,15 @@ import {
 export type Network = ParserOutput<typeof stackNetwork>;
 type ServiceNetwork = ParserOutput<typeof serviceNetwork>;
 
-const ignoredAddress = ignored("addresses are assigned by the swarm");
+const ignoredAddressParser = ignored("addresses are assigned by the swarm");
 
 const serviceNetwork = record({
   aliases: listOf(text),
   driver_opts: options,
-  ipv4_address: ignoredAddress,
-  ipv6_address: ignoredAddress,
-  link_local_ips: ignoredAddress,
-  mac_address: ignoredAddress,
+  ipv4_address: ignoredAddressParser,
+  ipv6_address: ignoredAddressParser,
+  link_local_ips: ignoredAddressParser,
+  mac_address: ignoredAddressParser,
   interface_name: ignored("interface names are assigned by the nodes"),
   priority: ignored("networks are attached in alphabetical order"),
   gw_priority: ignored("outbound traffic always uses the node's default route"),
@@ -159,18 +159,18 @@ const stackNetwork = record({
   labels: pairs,
 });
 
-const ignoredForExternal = ignored("an external network keeps its existing settings");
+const ignoredExternalSettingParser = ignored("an external network keeps its existing settings");
 const externalNetwork: Parser<Network> = record({
   name: objectName,
   external,
-  driver: ignoredForExternal,
-  driver_opts: ignoredForExternal,
-  ipam: ignoredForExternal,
-  internal: ignoredForExternal,
-  attachable: ignoredForExternal,
-  enable_ipv4: ignoredForExternal,
-  enable_ipv6: ignoredForExternal,
-  labels: ignoredForExternal,
+  driver: ignoredExternalSettingParser,
+  driver_opts: ignoredExternalSettingParser,
+  ipam: ignoredExternalSettingParser,
+  internal: ignoredExternalSettingParser,
+  attachable: ignoredExternalSettingParser,
+  enable_ipv4: ignoredExternalSettingParser,
+  enable_ipv6: ignoredExternalSettingParser,
+  labels: ignoredExternalSettingParser,
 });
 
 /** Parses a top-level network. */

@@ -67,7 +67,7 @@ function parseHostIp(input: string, location: SourceLocation): string | undefine
     : address;
 }
 
-type LocatePort = (port: Port) => SourceLocation;
+type PortLocator = (port: Port) => SourceLocation;
 
 /**
  * Returns the ports that can be published exactly as the file specifies. All ports of a service must use the same host
@@ -75,21 +75,21 @@ type LocatePort = (port: Port) => SourceLocation;
  * more widely than intended. If the same port is listed both for all addresses and for a specific address, the entry
  * with the specific address is redundant.
  */
-export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
+export function selectPublishablePorts(all: readonly Port[], locate: PortLocator): readonly Port[] {
   const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
   const restrictedPorts = all.filter((port) => port.host_ip !== undefined && !unrestrictedPorts.has(formatPort(port)));
   if (unrestrictedPorts.size > 0) {
     warnPerEntry(restrictedPorts, locate, (address) => formatPortNotPublishedWarning(address, "all addresses"));
     return all.filter((port) => port.host_ip === undefined);
   }
-  return selectCommonAddressPorts(restrictedPorts, locate);
+  return selectPortsWithSameAddresses(restrictedPorts, locate);
 }
 
 /**
  * Drops ports until the remaining ports all use the same host addresses. IPv6 ports are dropped first. Loopback ports
  * are dropped next, because they are reachable only from the node itself and are usually meant for debugging.
  */
-function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): readonly Port[] {
+function selectPortsWithSameAddresses(ports: readonly Port[], locate: PortLocator): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;
   const ipv4 = ports.filter((port) => isIPv4(port.host_ip ?? ""));
   if (ipv4.length > 0 && ipv4.length < ports.length) {
@@ -98,7 +98,7 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
       locate,
       (address) => formatPortNotPublishedWarning(address, "the IPv4 addresses"),
     );
-    return selectCommonAddressPorts(ipv4, locate);
+    return selectPortsWithSameAddresses(ipv4, locate);
   }
   const nonLoopbackPorts = ports.filter((port) => !isLoopback(port));
   const [first] = nonLoopbackPorts;
@@ -119,14 +119,14 @@ function formatPortNotPublishedWarning(address: string, addressList: string): st
 }
 
 /** Warns once for each entry in the file instead of once for each port, because an entry may be a port range. */
-function warnPerEntry(ports: readonly Port[], locate: LocatePort, message: (address: string) => string): void {
+function warnPerEntry(ports: readonly Port[], locate: PortLocator, message: (address: string) => string): void {
   const entries = new Map(ports.map((port) => [locate(port), port.host_ip ?? ""]));
   for (const [location, address] of entries) warn(location, message(address));
 }
 
 function haveSameAddresses(ports: readonly Port[]): boolean {
-  const sets = Map.groupBy(ports, formatPort).values();
-  return new Set([...sets].map((same) => getHostAddresses(same).join())).size <= 1;
+  const portGroups = Map.groupBy(ports, formatPort).values();
+  return new Set([...portGroups].map((same) => getHostAddresses(same).join())).size <= 1;
 }
 
 function getHostAddresses(ports: readonly Port[]): readonly string[] {
@@ -146,7 +146,7 @@ function formatPort({ published = 0, target = 0, protocol = "tcp" }: Port): stri
 }
 
 /** Removes duplicate ports that differ only in their address. */
-export function distinctPorts(ports: readonly Port[]): readonly Port[] {
+export function deduplicatePorts(ports: readonly Port[]): readonly Port[] {
   return [...new Map(ports.map((port) => [`${formatPort(port)} ${port.mode ?? "ingress"}`, port])).values()];
 }
 

@@ -3,7 +3,7 @@ import { optionalField } from "../../text/strings.ts";
 import { fail } from "../source-location.ts";
 import { external, objectName, oneOfStrings, type Parser, pairs, record, text } from "./parsers.ts";
 
-function unsupportedKey(reason: string): Parser<undefined> {
+function createUnsupportedKeyParser(reason: string): Parser<undefined> {
   return (_, location) => fail(location, `not supported by services: ${reason}`);
 }
 
@@ -15,8 +15,8 @@ const fields = {
   environment: text,
   external,
   labels: pairs,
-  driver: unsupportedKey("secrets are stored by the managers; remove this key and specify a file"),
-  driver_opts: unsupportedKey("remove this key"),
+  driver: createUnsupportedKeyParser("secrets are stored by the managers; remove this key and specify a file"),
+  driver_opts: createUnsupportedKeyParser("remove this key"),
   template_driver: oneOfStrings("golang"),
 };
 const secretRecord = record(fields);
@@ -29,10 +29,10 @@ const configRecord = record({ ...fields, content: text });
  */
 export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
 
-export const secretObject = withValue(secretRecord);
-export const configObject = withValue(configRecord);
+export const secretObject = withEnvironmentLookup(secretRecord);
+export const configObject = withEnvironmentLookup(configRecord);
 
-function withValue(parser: Parser<FileObject>): Parser<FileObject> {
+function withEnvironmentLookup(parser: Parser<FileObject>): Parser<FileObject> {
   return (value, location) => {
     const read = parser(value, location);
     if (read.environment === undefined) return read;
@@ -41,7 +41,7 @@ function withValue(parser: Parser<FileObject>): Parser<FileObject> {
 }
 
 /** Strips the resolved environment variable values, which may be passwords. */
-export function withoutValues(objects: Readonly<Record<string, FileObject>> | undefined) {
+export function omitEnvironmentValues(objects: Readonly<Record<string, FileObject>> | undefined) {
   if (objects === undefined) return undefined;
   return Object.fromEntries(Object.entries(objects).map(([name, { value: _, ...object }]) => [name, object]));
 }

@@ -17,13 +17,13 @@ const listFormats = new Map<string, (items: readonly string[]) => string>([
   ["release.wait-for", (names) => names.join(",")],
 ]);
 
-const booleans = ["true", "false"];
+const booleanStrings = ["true", "false"];
 const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
   ["tls", ["auto", "internal", "off"]],
   ["protocol", ["http", "http2", "grpc"]],
-  ["strip-path", booleans],
-  ["sticky", booleans],
-  ["maintenance", booleans],
+  ["strip-path", booleanStrings],
+  ["sticky", booleanStrings],
+  ["maintenance", booleanStrings],
 ]);
 
 /**
@@ -80,10 +80,10 @@ function flattenRoute(value: unknown, key: string, location: SourceLocation): En
 
 function parseRouteValue(value: unknown, setting: string, location: SourceLocation): string {
   if (!routeKeys.some((known) => known === setting)) {
-    const closest = findClosestWord(setting, routeKeys);
+    const closestKey = findClosestWord(setting, routeKeys);
     fail(
       location,
-      `unknown key${closest === undefined ? `: use ${routeKeys.join(", ")}` : ` (did you mean ${closest}?)`}`,
+      `unknown key${closestKey === undefined ? `: use ${routeKeys.join(", ")}` : ` (did you mean ${closestKey}?)`}`,
     );
   }
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);

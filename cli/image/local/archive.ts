@@ -4,7 +4,7 @@ import { type ExportedImage, type ImageConfig, parseConfig } from "./exported-im
 import { type FileRange, readRange } from "./spool.ts";
 import { indexTar } from "./tar-index.ts";
 
-type Files = ReadonlyMap<string, FileRange>;
+type FileRangesByPath = ReadonlyMap<string, FileRange>;
 
 /** The paths of one platform's files in the archive, in the format of manifest.json. */
 interface ManifestEntry {
@@ -45,7 +45,10 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
 }
 
 /** Reads the image's platform variants. Skips attestations and any platforms that Docker has not downloaded. */
-async function readVariants(files: Files, entries: readonly ManifestEntry[]): Promise<readonly PlatformVariant[]> {
+async function readVariants(
+  files: FileRangesByPath,
+  entries: readonly ManifestEntry[],
+): Promise<readonly PlatformVariant[]> {
   const variants = new Map<string, PlatformVariant>();
   for (const { Config, Layers } of entries) {
     const range = files.get(Config);
@@ -60,7 +63,7 @@ async function readVariants(files: Files, entries: readonly ManifestEntry[]): Pr
   return [...variants.values()];
 }
 
-async function listOciEntries(files: Files, path: string): Promise<readonly ManifestEntry[]> {
+async function listOciEntries(files: FileRangesByPath, path: string): Promise<readonly ManifestEntry[]> {
   const { manifests = [], config, layers } = (await readJson<OciDocument>(files, path)) ?? {};
   if (config !== undefined) return [{ Config: toBlobPath(config), Layers: (layers ?? []).map(toBlobPath) }];
   return (await Promise.all(manifests.map((manifest) => listOciEntries(files, toBlobPath(manifest))))).flat();
@@ -70,7 +73,7 @@ function toBlobPath({ digest }: { readonly digest: string }): string {
   return `blobs/${digest.replace(":", "/")}`;
 }
 
-async function readJson<Document>(files: Files, path: string): Promise<Document | undefined> {
+async function readJson<Document>(files: FileRangesByPath, path: string): Promise<Document | undefined> {
   const range = files.get(path);
   // The cast follows the archive format. The archive is trusted, because the user's own Docker wrote it.
   return range && (JSON.parse((await readRange(range)).toString()) as Document);

@@ -37,11 +37,11 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
   const endpoint = { kind: "unix", path: host.slice("unix://".length), text: host } as const;
   const engine = createApi(endpoint, undefined, { warn: () => undefined, signal, timeoutMs: 0 });
   const { Name, DriverStatus, SecurityOptions } = await engine.get<EngineInfo>("/info").catch((): EngineInfo => ({}));
-  const isContainerd = (DriverStatus ?? []).flat().some((text) => text.startsWith("io.containerd.snapshotter"));
+  const usesContainerdStore = (DriverStatus ?? []).flat().some((text) => text.startsWith("io.containerd.snapshotter"));
   const isRootless = (SecurityOptions ?? []).includes("name=rootless");
   // Compare hostnames to check that the engine is on this host. They differ if the engine runs in a VM, as with Docker
   // Desktop, or if this process runs in a container.
-  return Name === hostname() && !isRootless && !isContainerd ? engine : undefined;
+  return Name === hostname() && !isRootless && !usesContainerdStore ? engine : undefined;
 }
 
 /**

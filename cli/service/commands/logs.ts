@@ -130,11 +130,11 @@ function createLogPrefixFormatter(
 ): (line: LogLine) => Promise<string> {
   const prefixByTaskId = new Map<string, string>();
   const resolvesNames = values["no-resolve"] !== true;
-  const nodeName = async (id: string): Promise<string> => {
+  const getNodeName = async (id: string): Promise<string> => {
     const node = resolvesNames ? await ignoreUnavailable(api.get<Node>(`/nodes/${id}`)) : undefined;
     return node === undefined ? id : node.Spec.Name || (node.Description.Hostname ?? id);
   };
-  const serviceName = async (id: string): Promise<string> =>
+  const getServiceName = async (id: string): Promise<string> =>
     (resolvesNames ? await ignoreUnavailable(api.get<Service>(`/services/${id}`)) : undefined)?.Spec.Name ?? id;
   return async (line) => {
     const cachedPrefix = prefixByTaskId.get(line.taskId);
@@ -142,8 +142,8 @@ function createLogPrefixFormatter(
     const task = await ignoreUnavailable(api.get<Task>(`/tasks/${line.taskId}`));
     const slot = task?.Role === "release" ? task.Role : String(task?.Slot ?? 0);
     const id = values["no-trunc"] === true ? line.taskId : shortId(line.taskId);
-    const name = `${await serviceName(line.serviceId)}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
-    const prefix = `${name}@${await nodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
+    const name = `${await getServiceName(line.serviceId)}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
+    const prefix = `${name}@${await getNodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
     prefixByTaskId.set(line.taskId, prefix);
     return prefix;
   };

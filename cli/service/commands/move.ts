@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Service } from "../../../model/api/responses.ts";
 import type { ServiceMove } from "../../../model/api/volume-responses.ts";
-import { type Context, command, usageError } from "../../command.ts";
+import { type Context, command, createUsageError } from "../../command.ts";
 import { CliError } from "../../error.ts";
 import { boolFlag, stringFlag } from "../../flag.ts";
 import { createRedrawer } from "../../terminal.ts";
@@ -33,8 +33,8 @@ export const move = command({
   },
   arguments: { min: 1, max: 1 },
   run: async (context, { cancel, detach, quiet, slot, to }, [name = ""]) => {
-    if (cancel === true && to !== undefined) throw usageError("skein: --cancel conflicts with --to", usage, 1);
-    if (slot !== undefined && to === undefined) throw usageError("skein: --slot requires --to", usage, 1);
+    if (cancel === true && to !== undefined) throw createUsageError("skein: --cancel conflicts with --to", usage, 1);
+    if (slot !== undefined && to === undefined) throw createUsageError("skein: --slot requires --to", usage, 1);
     const { api, terminal } = context;
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
     const path = `/skein/v1/services/${service.ID}/move`;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Node, Rebalance, Service } from "../../../model/api/responses.ts";
-import { type Context, command, usageError } from "../../command.ts";
+import { type Context, command, createUsageError } from "../../command.ts";
 import { CliError } from "../../error.ts";
 import { boolFlag } from "../../flag.ts";
 import { forEachName } from "../../for-each-name.ts";
@@ -32,7 +32,7 @@ export const rebalance = command({
   arguments: { min: 0 },
   run: async (context, values, rest) => {
     if ((values.all === true) === rest.length > 0)
-      throw usageError("skein: specify either service names or --all", usage, 1);
+      throw createUsageError("skein: specify either service names or --all", usage, 1);
     const names = values.all === true ? await listMovableServices(context) : rest;
     if (values["dry-run"] === true) return showMoves(context, names);
     const timeoutMs = (values.timeout ?? defaultTimeoutNanos) / 1e6;

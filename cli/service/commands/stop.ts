@@ -54,7 +54,7 @@ export const restart = command({
   run: (context, values, names) => runActionOnServices(context, values, { verb: "restart", names }),
 });
 
-interface Action {
+interface ServiceAction {
   readonly verb: "stop" | "start" | "restart";
   readonly names: readonly string[];
 }
@@ -62,7 +62,7 @@ interface Action {
 async function runActionOnServices(
   context: Context,
   values: WaitOptions & { readonly detach?: boolean | undefined },
-  { verb, names }: Action,
+  { verb, names }: ServiceAction,
 ): Promise<number> {
   const waitTargets: WaitTarget[] = [];
   const exitCode = await forEachName(context, names, async (name) => {

@@ -38,14 +38,19 @@ export async function resolveSelfFilter(api: Api, filters: readonly string[]): P
 }
 
 async function resolveServiceIds(api: Api, names: readonly string[]) {
-  const byId = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: names }) });
-  const byName = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { name: names }) });
+  const servicesMatchedById = await api.get<readonly Service[]>("/services", {
+    filters: encodeFilters([], { id: names }),
+  });
+  const servicesMatchedByName = await api.get<readonly Service[]>("/services", {
+    filters: encodeFilters([], { name: names }),
+  });
   const ids: string[] = [];
   const missingNames: string[] = [];
   for (const name of names) {
     const exactMatch =
-      byId.find((service) => service.ID === name) ?? byName.find((service) => service.Spec.Name === name);
-    const prefixMatches = byId.filter((service) => service.ID.startsWith(name));
+      servicesMatchedById.find((service) => service.ID === name) ??
+      servicesMatchedByName.find((service) => service.Spec.Name === name);
+    const prefixMatches = servicesMatchedById.filter((service) => service.ID.startsWith(name));
     if (exactMatch === undefined && prefixMatches.length > 1) {
       throw new CliError(`multiple services found with provided prefix: ${name}`);
     }

@@ -1,7 +1,7 @@
 import { compareStrings } from "../../text/strings.ts";
 
 const all = "ALL";
-const reset = "RESET";
+const resetKeyword = "RESET";
 
 interface Capabilities {
   readonly add: readonly string[];
@@ -13,8 +13,8 @@ interface Capabilities {
  * If a list contains ALL, the other entries of that list are removed.
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
-  const added = collapseIfContainsAll(normalizeNames(add));
-  const droppedCapabilities = collapseIfContainsAll(normalizeNames(drop)).filter((name) => !added.includes(name));
+  const added = collapseToAllKeyword(normalizeNames(add));
+  const droppedCapabilities = collapseToAllKeyword(normalizeNames(drop)).filter((name) => !added.includes(name));
   return { add: sortNames(added), drop: sortNames(droppedCapabilities) };
 }
 
@@ -28,17 +28,18 @@ export function updateCapabilities(
   add: readonly string[],
   drop: readonly string[],
 ): Capabilities {
-  const toAdd = normalizeNames(add);
-  const toDrop = normalizeNames(drop);
-  const added = new Set(toAdd.includes(reset) ? [] : normalizeNames(before.add));
-  const droppedCapabilities = new Set(toDrop.includes(reset) ? [] : normalizeNames(before.drop));
-  for (const name of toDrop.filter((name) => name !== reset && !toAdd.includes(name))) {
+  const capabilitiesToAdd = normalizeNames(add);
+  const capabilitiesToDrop = normalizeNames(drop);
+  const added = new Set(capabilitiesToAdd.includes(resetKeyword) ? [] : normalizeNames(before.add));
+  const droppedCapabilities = new Set(capabilitiesToDrop.includes(resetKeyword) ? [] : normalizeNames(before.drop));
+  for (const name of capabilitiesToDrop.filter((name) => name !== resetKeyword && !capabilitiesToAdd.includes(name))) {
     if (!added.delete(name)) droppedCapabilities.add(name);
   }
-  for (const name of toAdd.filter((name) => name !== reset)) if (!droppedCapabilities.delete(name)) added.add(name);
+  for (const name of capabilitiesToAdd.filter((name) => name !== resetKeyword))
+    if (!droppedCapabilities.delete(name)) added.add(name);
   return {
-    add: sortNames(collapseIfContainsAll([...added])),
-    drop: sortNames(collapseIfContainsAll([...droppedCapabilities])),
+    add: sortNames(collapseToAllKeyword([...added])),
+    drop: sortNames(collapseToAllKeyword([...droppedCapabilities])),
   };
 }
 
@@ -46,15 +47,17 @@ function normalizeNames(names: readonly string[]): readonly string[] {
   const upperCaseNames = names.map((name) => name.trim().toUpperCase());
   return [
     ...new Set(
-      upperCaseNames.map((name) => (name === all || name === reset || name.startsWith("CAP_") ? name : `CAP_${name}`)),
+      upperCaseNames.map((name) =>
+        name === all || name === resetKeyword || name.startsWith("CAP_") ? name : `CAP_${name}`,
+      ),
     ),
   ];
 }
 
-function collapseIfContainsAll(names: readonly string[]): readonly string[] {
+function collapseToAllKeyword(names: readonly string[]): readonly string[] {
   return names.includes(all) ? [all] : names;
 }
 
 function sortNames(names: readonly string[]): readonly string[] {
-  return names.filter((name) => name !== reset).toSorted(compareStrings);
+  return names.filter((name) => name !== resetKeyword).toSorted(compareStrings);
 }

@@ -2,18 +2,18 @@ import {
   type ConfigReference,
   type ContainerSpec,
   type CredentialSpec,
-  completeCredentialSpec,
   type Healthcheck,
   type NetworkAttachment,
   type NewServiceSpec,
-  nonEmptyLabels,
   omitEmpty,
+  omitEmptyLabels,
   type Placement,
   type Resources,
   type RestartPolicy,
   type SecretReference,
   type ServiceMode,
   type UpdateConfig,
+  withCredentialSpecDefaults,
 } from "../../api/service-spec.ts";
 import { CliError } from "../../error.ts";
 import { withTag } from "../../text/image.ts";
@@ -21,12 +21,12 @@ import { compareStrings, optionalField, parseKeyValues } from "../../text/string
 import { resolveCapabilities } from "./capability.ts";
 import { dedupeEnvironment } from "./environment.ts";
 import {
-  containerFields,
-  healthcheckFields,
-  limitFields,
-  reservationFields,
-  restartFields,
-  updateFields,
+  getContainerFields,
+  getHealthcheckFields,
+  getLimitFields,
+  getReservationFields,
+  getRestartFields,
+  getUpdateConfigFields,
 } from "./flag-fields.ts";
 import type { CommonValues, CreateValues } from "./flags.ts";
 import { parseMount } from "./mount.ts";
@@ -70,7 +70,7 @@ export function buildServiceSpec(
       }),
       ...optionalField(
         "Networks",
-        nonEmpty(resolved.networks.toSorted((left, right) => compareStrings(left.Target, right.Target))),
+        omitEmptyList(resolved.networks.toSorted((left, right) => compareStrings(left.Target, right.Target))),
       ),
       ...optionalField("LogDriver", buildLogDriver(values)),
       ForceUpdate: 0,
@@ -80,7 +80,7 @@ export function buildServiceSpec(
     ...optionalField("RollbackConfig", rollback),
     EndpointSpec: {
       Mode: (values["endpoint-mode"] ?? "vip").toLowerCase(),
-      ...optionalField("Ports", nonEmpty(values.publish.flat())),
+      ...optionalField("Ports", omitEmptyList(values.publish.flat())),
     },
   };
 }
@@ -94,7 +94,7 @@ export function buildLogDriver(
     if (values["log-opt"].length > 0) throw new CliError("--log-opt requires --log-driver", 125);
     return undefined;
   }
-  return { Name: name, ...optionalField("Options", nonEmptyLabels(parseKeyValues(values["log-opt"]))) };
+  return { Name: name, ...optionalField("Options", omitEmptyLabels(parseKeyValues(values["log-opt"]))) };
 }
 
 const updateDefaults: UpdateConfig = {
@@ -111,7 +111,7 @@ export function buildUpdateConfig(
   which: "update" | "rollback",
   before: UpdateConfig | undefined,
 ): UpdateConfig | undefined {
-  const input = updateFields(values, which);
+  const input = getUpdateConfigFields(values, which);
   if (Object.keys(input).length === 0) return before;
   const { Delay, FailureAction, Monitor, ...rest } = { ...(before ?? updateDefaults), ...input };
   return {
@@ -122,7 +122,7 @@ export function buildUpdateConfig(
 
 /** Applies the flags to the restart policy. Returns `before` if no flag is set. */
 export function buildRestartPolicy(values: CommonValues, before: RestartPolicy | undefined): RestartPolicy | undefined {
-  const input = restartFields(values);
+  const input = getRestartFields(values);
   if (Object.keys(input).length === 0) return before;
   return { ...(before ?? { Condition: "any", Delay: 5e9, MaxAttempts: 0 }), ...input };
 }
@@ -131,16 +131,16 @@ export function buildRestartPolicy(values: CommonValues, before: RestartPolicy |
 export function buildHealthcheck(values: CommonValues): Healthcheck | undefined {
   const check = omitEmpty<Healthcheck>({
     Test: values["health-cmd"] === undefined || values["health-cmd"] === "" ? [] : ["CMD-SHELL", values["health-cmd"]],
-    ...healthcheckFields(values),
+    ...getHealthcheckFields(values),
   });
-  const isGiven = Object.keys(check).length > 0;
-  if (values["no-healthcheck"] !== true) return isGiven ? check : undefined;
-  if (isGiven) throw new CliError("--no-healthcheck conflicts with --health-* options");
+  const hasHealthcheckFlags = Object.keys(check).length > 0;
+  if (values["no-healthcheck"] !== true) return hasHealthcheckFlags ? check : undefined;
+  if (hasHealthcheckFlags) throw new CliError("--no-healthcheck conflicts with --health-* options");
   return { Test: ["NONE"] };
 }
 
 /** Returns undefined for an empty list. */
-function nonEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+function omitEmptyList<Item>(items: readonly Item[]): readonly Item[] | undefined {
   return items.length === 0 ? undefined : items;
 }
 
@@ -153,12 +153,12 @@ function buildContainerSpec(
   const capabilities = resolveCapabilities(values["cap-add"], values["cap-drop"]);
   const credential = values["credential-spec"];
   const privileges = credential === undefined || Object.keys(credential).length === 0 ? undefined : credential;
-  const { Init = false, StopGracePeriod, ...fields } = containerFields(values);
+  const { Init = false, StopGracePeriod, ...fields } = getContainerFields(values);
   return {
     ...omitEmpty<ContainerSpec>({
       ...fields,
       Image: image,
-      Labels: nonEmptyLabels(parseKeyValues(values["container-label"])),
+      Labels: omitEmptyLabels(parseKeyValues(values["container-label"])),
       Args: args,
       Env: dedupeEnvironment(resolved.environment),
       Groups: values.group,
@@ -172,7 +172,7 @@ function buildContainerSpec(
       DNSConfig: omitEmpty({ Nameservers: values.dns, Search: values["dns-search"], Options: values["dns-option"] }),
       Secrets: resolved.secrets,
       Configs: resolved.configs,
-      Sysctls: nonEmptyLabels(parseKeyValues(values.sysctl)),
+      Sysctls: omitEmptyLabels(parseKeyValues(values.sysctl)),
       CapabilityAdd: capabilities.add,
       CapabilityDrop: capabilities.drop,
       Ulimits: values.ulimit.toSorted((left, right) => compareStrings(left.Name, right.Name)),
@@ -185,13 +185,13 @@ function buildContainerSpec(
 /** Replaces the credential spec's config name with the ID that the API requires. */
 function withConfigId(credential: CredentialSpec, configs: readonly ConfigReference[]): CredentialSpec {
   const found = configs.find((config) => config.ConfigName === credential.Config && config.Runtime !== undefined);
-  return completeCredentialSpec({ ...credential, ...optionalField("Config", found?.ConfigID) });
+  return withCredentialSpecDefaults({ ...credential, ...optionalField("Config", found?.ConfigID) });
 }
 
 function buildResources(values: CreateValues): Resources {
   return {
-    Limits: omitEmpty(limitFields(values)),
-    Reservations: omitEmpty({ ...reservationFields(values), GenericResources: values["generic-resource"] }),
+    Limits: omitEmpty(getLimitFields(values)),
+    Reservations: omitEmpty({ ...getReservationFields(values), GenericResources: values["generic-resource"] }),
   };
 }
 

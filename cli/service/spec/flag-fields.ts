@@ -5,7 +5,7 @@ import type { CommonValues } from "./flags.ts";
  * an empty spec, and `service update` applies them to the current spec.
  */
 
-export function containerFields(values: CommonValues) {
+export function getContainerFields(values: CommonValues) {
   return omitUndefined({
     Command: values.entrypoint,
     Hostname: values.hostname,
@@ -25,7 +25,7 @@ export function containerFields(values: CommonValues) {
  * Maps the health check flags to spec fields. Excludes the test command, which needs special handling because
  * --health-cmd "" removes it.
  */
-export function healthcheckFields(values: CommonValues) {
+export function getHealthcheckFields(values: CommonValues) {
   return omitUndefined({
     Interval: values["health-interval"],
     Timeout: values["health-timeout"],
@@ -35,7 +35,7 @@ export function healthcheckFields(values: CommonValues) {
   });
 }
 
-export function limitFields(values: CommonValues) {
+export function getLimitFields(values: CommonValues) {
   return omitUndefined({
     NanoCPUs: values["limit-cpu"],
     MemoryBytes: values["limit-memory"],
@@ -43,11 +43,11 @@ export function limitFields(values: CommonValues) {
   });
 }
 
-export function reservationFields(values: CommonValues) {
+export function getReservationFields(values: CommonValues) {
   return omitUndefined({ NanoCPUs: values["reserve-cpu"], MemoryBytes: values["reserve-memory"] });
 }
 
-export function restartFields(values: CommonValues) {
+export function getRestartFields(values: CommonValues) {
   return omitUndefined({
     Condition: values["restart-condition"],
     Delay: values["restart-delay"],
@@ -56,7 +56,7 @@ export function restartFields(values: CommonValues) {
   });
 }
 
-export function updateFields(values: CommonValues, which: "update" | "rollback") {
+export function getUpdateConfigFields(values: CommonValues, which: "update" | "rollback") {
   return omitUndefined({
     Parallelism: values[`${which}-parallelism`],
     Delay: values[`${which}-delay`],

@@ -172,7 +172,7 @@ export const updateFlags = {
   "constraint-add": stringListFlag("Add a placement constraint"),
   "constraint-rm": stringListFlag("Remove a placement constraint"),
   "placement-pref-add": parsedListFlag(parsePreference, "Add a placement preference", { placeholder: "pref" }),
-  "placement-pref-rm": parsedListFlag(validateWith(parsePreference), "Remove a placement preference", {
+  "placement-pref-rm": parsedListFlag(createValidator(parsePreference), "Remove a placement preference", {
     placeholder: "pref",
   }),
   "generic-resource-add": parsedListFlag(parseGenericResource, "Add or update a generic resource", {
@@ -182,7 +182,7 @@ export const updateFlags = {
   "network-add": parsedListFlag(parseNetwork, "Add a network", { placeholder: "network" }),
   "network-rm": stringListFlag("Remove a network by its name or ID"),
   "publish-add": parsedListFlag(parsePublish, "Add or update a published port", { placeholder: "port" }),
-  "publish-rm": parsedListFlag(validateWith(parsePublish), "Remove a published port (TARGET or PUBLISHED:TARGET)", {
+  "publish-rm": parsedListFlag(createValidator(parsePublish), "Remove a published port (TARGET or PUBLISHED:TARGET)", {
     placeholder: "port",
   }),
   "secret-add": parsedListFlag(parseFile, "Add or update a secret", { placeholder: "secret" }),
@@ -196,7 +196,7 @@ export type CreateValues = FlagValues<typeof createFlags>;
 export type UpdateValues = FlagValues<typeof updateFlags>;
 
 /** Wraps a parser so that it validates the string but returns it unchanged. */
-function validateWith(read: (text: string) => unknown): (text: string) => string {
+function createValidator(read: (text: string) => unknown): (text: string) => string {
   return (input) => {
     read(input);
     return input;

@@ -1,4 +1,4 @@
-import { type Mount, nonEmptyLabels, omitEmpty } from "../../api/service-spec.ts";
+import { type Mount, omitEmpty, omitEmptyLabels } from "../../api/service-spec.ts";
 import { CliError } from "../../error.ts";
 import { parseBytes } from "../../text/size.ts";
 import { cut, optionalField, parseKeyValues, splitCsvFields } from "../../text/strings.ts";
@@ -70,11 +70,11 @@ function toMount(fields: MountFields, resolve: (path: string) => string): Partia
   const source = fields.last("source", "src");
   const volume = omitEmpty<NonNullable<Mount["VolumeOptions"]>>({
     NoCopy: fields.isEnabled("volume-nocopy"),
-    Labels: nonEmptyLabels(parseKeyValues(fields.all("volume-label"))),
+    Labels: omitEmptyLabels(parseKeyValues(fields.all("volume-label"))),
     Subpath: fields.last("volume-subpath"),
     DriverConfig: omitIfEmpty({
       ...optionalField("Name", fields.last("volume-driver")),
-      ...optionalField("Options", nonEmptyLabels(parseKeyValues(fields.all("volume-opt")))),
+      ...optionalField("Options", omitEmptyLabels(parseKeyValues(fields.all("volume-opt")))),
     }),
   });
   return omitEmpty<Partial<Mount>>({
@@ -98,8 +98,8 @@ function toMount(fields: MountFields, resolve: (path: string) => string): Partia
 function toBindOptions(fields: MountFields): NonNullable<Mount["BindOptions"]> {
   const recursive = fields.last("bind-recursive") ?? "enabled";
   if (!["enabled", "disabled", "writable", "readonly"].includes(recursive)) {
-    const expected = `(must be "enabled", "disabled", "writable", or "readonly")`;
-    throw new CliError(`invalid value for bind-recursive: ${recursive} ${expected}`);
+    const allowedValuesHint = `(must be "enabled", "disabled", "writable", or "readonly")`;
+    throw new CliError(`invalid value for bind-recursive: ${recursive} ${allowedValuesHint}`);
   }
   return omitEmpty<NonNullable<Mount["BindOptions"]>>({
     Propagation: fields.last("bind-propagation")?.toLowerCase(),

@@ -78,8 +78,8 @@ function parsePortLongSyntax(text: string): PortConfig {
   };
   for (const field of splitCsvFields(text.toLowerCase())) {
     const { key, value = "" } = cut(field, "=");
-    if (key === "protocol") port.Protocol = oneOf(protocols, value, "protocol value");
-    else if (key === "mode") port.PublishMode = oneOf(["ingress", "host"], value, "publish mode value");
+    if (key === "protocol") port.Protocol = requireOneOf(protocols, value, "protocol value");
+    else if (key === "mode") port.PublishMode = requireOneOf(["ingress", "host"], value, "publish mode value");
     else if (key === "target") port.TargetPort = parsePortNumber(value, "target");
     else if (key === "published") port.PublishedPort = parsePortNumber(value, "published");
     else throw new CliError(`invalid field key: ${key}`);
@@ -96,7 +96,7 @@ function parsePortNumber(value: string, fieldName: string): number {
   return port;
 }
 
-function oneOf(known: readonly string[], value: string, description: string): string {
+function requireOneOf(known: readonly string[], value: string, description: string): string {
   if (known.includes(value)) return value;
   throw new CliError(`invalid ${description} (${value}): must be ${known.map((word) => `'${word}'`).join(" or ")}`);
 }

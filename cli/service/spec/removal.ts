@@ -5,7 +5,7 @@ import type { UpdateValues } from "./flags.ts";
 type RemovalFlag = Extract<keyof UpdateValues, `${string}-rm`>;
 
 /** A command's removal flags, such as --env-rm, and a callback that warns when a value matches no item. */
-export interface Removals {
+export interface RemovalContext {
   readonly values: Pick<UpdateValues, RemovalFlag>;
   readonly warn: (text: string) => void;
 }
@@ -29,7 +29,7 @@ const maxListedValues = 20;
 export function applyRemovals<Item>(
   current: readonly Item[],
   flag: RemovalFlag,
-  { values, warn }: Removals,
+  { values, warn }: RemovalContext,
   { predicates, text }: ItemMatcher<Item>,
 ): readonly Item[] {
   const removed = new Set<Item>();
@@ -69,8 +69,8 @@ export function splitRemovalValue(value: string): readonly string[] {
   return value.includes("=") ? [value] : value.split(",");
 }
 
-const sources = ["source", "src"];
-const targets = ["target", "dst", "destination"];
+const sourceKeys = ["source", "src"];
+const targetKeys = ["target", "dst", "destination"];
 
 /**
  * Whether a value in --X-add syntax, such as "source=data,target=/data", refers to this item. Other options in the
@@ -82,10 +82,10 @@ export function matchesSourceAndTarget(
 ): boolean {
   if (!value.includes("=")) return false;
   const fields = splitCsvFields(value).map((field) => cut(field, "="));
-  const relevantFields = fields.filter(({ key }) => sources.includes(key) || targets.includes(key));
+  const relevantFields = fields.filter(({ key }) => sourceKeys.includes(key) || targetKeys.includes(key));
   return (
     relevantFields.length > 0 &&
-    relevantFields.every((field) => field.value === (sources.includes(field.key) ? source : target))
+    relevantFields.every((field) => field.value === (sourceKeys.includes(field.key) ? source : target))
   );
 }
 

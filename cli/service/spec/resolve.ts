@@ -4,7 +4,7 @@ import { encodeFilters } from "../../api/filters.ts";
 import type { ConfigReference, NetworkAttachment, SecretReference } from "../../api/service-spec.ts";
 import { CliError } from "../../error.ts";
 import type { RequestedConfig, RequestedFile } from "./attachment.ts";
-import { formatNoMatchMessage, type Removals, splitRemovalValue } from "./removal.ts";
+import { formatNoMatchMessage, type RemovalContext, splitRemovalValue } from "./removal.ts";
 
 /** Resolves the name or ID of a swarm-scoped network to its ID. */
 async function resolveNetworkId(api: Api, name: string): Promise<string> {
@@ -29,7 +29,7 @@ export async function resolveNetworkIds(
 export async function resolveRemovedNetworks(
   api: Api,
   attached: readonly string[],
-  { values, warn }: Removals,
+  { values, warn }: RemovalContext,
 ): Promise<readonly string[]> {
   const resolveValue = async (value: string): Promise<readonly string[]> => {
     const id = (await findNetwork(api, value))?.Id;

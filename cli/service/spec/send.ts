@@ -45,7 +45,7 @@ export async function sendSpec(
     if (!(error instanceof ApiError) || !error.reason.includes("update out of sequence")) throw error;
     const current = await api.get<Service>(`/services/${original.ID}`);
     if (current.Version.Index === original.Version.Index) throw error;
-    if (!isSpecUnchanged(current.Spec, original.Spec)) throw concurrentUpdateError(current);
+    if (!isSpecUnchanged(current.Spec, original.Spec)) throw createConcurrentUpdateError(current);
     // Keep the autoscaler's replica count, unless this update changes it.
     const changesReplicaCount = !isDeepStrictEqual(spec.Mode, original.Spec.Mode);
     return await sendSpec(api, current, changesReplicaCount ? spec : { ...spec, Mode: current.Spec.Mode }, options);
@@ -58,7 +58,7 @@ function isSpecUnchanged(current: ServiceSpec, original: ServiceSpec): boolean {
   return isDeepStrictEqual(isAutoscaled ? { ...current, Mode: original.Mode } : current, original);
 }
 
-function concurrentUpdateError({ Spec: { Name } }: Service): CliError {
+function createConcurrentUpdateError({ Spec: { Name } }: Service): CliError {
   return new CliError(
     `service ${Name} was modified concurrently by another client or a rollback, so this update was not applied. ` +
       `For details, run: skein service history ${Name}`,

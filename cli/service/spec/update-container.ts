@@ -3,22 +3,22 @@ import {
   type ConfigReference,
   type ContainerSpec,
   type CredentialSpec,
-  completeCredentialSpec,
   type Healthcheck,
   type Mount,
   type NetworkAttachment,
   omitEmpty,
   type PortConfig,
   type SecretReference,
+  withCredentialSpecDefaults,
 } from "../../api/service-spec.ts";
 import { CliError } from "../../error.ts";
 import { compareStrings, cut, optionalField, parseKeyValues } from "../../text/strings.ts";
 import { updateCapabilities } from "./capability.ts";
 import { buildHealthcheck } from "./create.ts";
-import { containerFields, healthcheckFields } from "./flag-fields.ts";
+import { getContainerFields, getHealthcheckFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
 import { parseMount } from "./mount.ts";
-import { applyRemovals, formatNoMatchMessage, matchesSourceAndTarget, type Removals } from "./removal.ts";
+import { applyRemovals, formatNoMatchMessage, matchesSourceAndTarget, type RemovalContext } from "./removal.ts";
 
 /** Values that must be resolved before a spec can be updated. */
 export interface ResolvedUpdateInputs {
@@ -32,7 +32,7 @@ export interface ResolvedUpdateInputs {
   readonly resolvePath: (path: string) => string;
   /** The service's current ports, including automatically assigned ports. */
   readonly currentPorts: readonly PortConfig[];
-  readonly warn: Removals["warn"];
+  readonly warn: RemovalContext["warn"];
 }
 
 /** Applies the `service update` flags to a container spec. */
@@ -44,7 +44,7 @@ export function updateContainer(
   const removals = { values, warn: resolved.warn };
   const after = {
     ...before,
-    ...containerFields(values),
+    ...getContainerFields(values),
     ...optionalField("Args", values.args),
     ...optionalField("Labels", updateMap(before.Labels, "container-label", values, resolved)),
     ...optionalField("Env", updateEnvironment(before.Env, removals, resolved.environment)),
@@ -87,7 +87,7 @@ export function updateMap(
   return before === undefined && added.length === 0 ? undefined : Object.fromEntries([...kept, ...added]);
 }
 
-function updateEnvironment(before: readonly string[] | undefined, removals: Removals, add: readonly string[]) {
+function updateEnvironment(before: readonly string[] | undefined, removals: RemovalContext, add: readonly string[]) {
   if (add.length + removals.values["env-rm"].length === 0) return before;
   const getName = (line: string): string => cut(line, "=").key;
   const kept = applyRemovals(before ?? [], "env-rm", removals, {
@@ -100,7 +100,7 @@ function updateEnvironment(before: readonly string[] | undefined, removals: Remo
 function updateGroups(
   before: readonly string[] | undefined,
   values: UpdateValues,
-  removals: Removals,
+  removals: RemovalContext,
 ): readonly string[] | undefined {
   const add = values["group-add"];
   if (add.length + values["group-rm"].length === 0) return before;
@@ -140,7 +140,7 @@ const exactMatcher = { predicates: [(item: string, value: string) => item === va
 
 function updateHealthcheck(before: Healthcheck | undefined, values: UpdateValues): Healthcheck | undefined {
   if (values["no-healthcheck"] === true) return buildHealthcheck(values);
-  const input = healthcheckFields(values);
+  const input = getHealthcheckFields(values);
   const command = values["health-cmd"];
   if (Object.keys(input).length === 0 && command === undefined) return before;
   const kept = before?.Test?.[0] === "NONE" ? [] : before?.Test;
@@ -151,7 +151,7 @@ function updateHealthcheck(before: Healthcheck | undefined, values: UpdateValues
 function updateHosts(
   before: readonly string[] | undefined,
   values: UpdateValues,
-  removals: Removals,
+  removals: RemovalContext,
 ): readonly string[] | undefined {
   const add = values["host-add"];
   if (add.length + values["host-rm"].length === 0) return before;
@@ -175,7 +175,7 @@ function updateHosts(
 function updateDns(
   before: ContainerSpec["DNSConfig"],
   values: UpdateValues,
-  removals: Removals,
+  removals: RemovalContext,
 ): ContainerSpec["DNSConfig"] {
   const updateDnsList = (current: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
     const kept = applyRemovals(current ?? [], `${name}-rm`, removals, exactMatcher);
@@ -193,7 +193,7 @@ function updateDns(
 function updateUlimits(
   before: ContainerSpec["Ulimits"],
   values: UpdateValues,
-  removals: Removals,
+  removals: RemovalContext,
 ): ContainerSpec["Ulimits"] {
   const add = values["ulimit-add"];
   if (add.length + values["ulimit-rm"].length === 0) return before;
@@ -287,5 +287,5 @@ function withCredentialSpec(
   const { CredentialSpec: _, ...rest } = before.Privileges ?? {};
   if (Object.keys(credential).length === 0) return rest;
   const id = configs.find((file) => file.ConfigName === credential.Config)?.ConfigID;
-  return { ...rest, CredentialSpec: completeCredentialSpec({ ...credential, ...optionalField("Config", id) }) };
+  return { ...rest, CredentialSpec: withCredentialSpecDefaults({ ...credential, ...optionalField("Config", id) }) };
 }

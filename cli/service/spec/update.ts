@@ -10,7 +10,7 @@ import { CliError } from "../../error.ts";
 import { withTag } from "../../text/image.ts";
 import { compareStrings, optionalField } from "../../text/strings.ts";
 import { buildLogDriver, buildRestartPolicy, buildUpdateConfig } from "./create.ts";
-import { limitFields, reservationFields } from "./flag-fields.ts";
+import { getLimitFields, getReservationFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
 import { updateGenericResources } from "./generic-resource.ts";
 import { comparePorts, parsePublish } from "./publish.ts";
@@ -53,8 +53,8 @@ function resolveImage(container: ContainerSpec, values: UpdateValues): string {
 }
 
 function updateResources(before: Resources | undefined, values: UpdateValues): Resources | undefined {
-  const limits = limitFields(values);
-  const reservations = reservationFields(values);
+  const limits = getLimitFields(values);
+  const reservations = getReservationFields(values);
   const add = values["generic-resource-add"];
   const remove = values["generic-resource-rm"];
   const counts = [limits, reservations].map((fields) => Object.keys(fields).length);
