@@ -2,15 +2,15 @@ import { getErrorMessage } from "../base/error.ts";
 
 export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
-type Fields = Readonly<Record<string, unknown>>;
+type LogFields = Readonly<Record<string, unknown>>;
 
 /** Writes structured logs as one JSON object per line. */
 export interface Logger {
-  write(level: LogLevel, message: string, fields?: Fields): void;
-  debug(message: string, fields?: Fields): void;
-  info(message: string, fields?: Fields): void;
-  warn(message: string, fields?: Fields): void;
-  error(message: string, fields?: Fields): void;
+  write(level: LogLevel, message: string, fields?: LogFields): void;
+  debug(message: string, fields?: LogFields): void;
+  info(message: string, fields?: LogFields): void;
+  warn(message: string, fields?: LogFields): void;
+  error(message: string, fields?: LogFields): void;
 }
 
 export interface LoggerOptions {
@@ -21,7 +21,7 @@ export interface LoggerOptions {
 
 export function createLogger({ level, now, print }: LoggerOptions): Logger {
   const minimumLevel = logLevels.indexOf(level);
-  const write = (messageLevel: LogLevel, message: string, fields: Fields = {}): void => {
+  const write = (messageLevel: LogLevel, message: string, fields: LogFields = {}): void => {
     if (logLevels.indexOf(messageLevel) < minimumLevel) return;
     print(
       `${JSON.stringify({ time: new Date(now()).toISOString(), level: messageLevel, message, ...fields }, replaceErrors)}\n`,

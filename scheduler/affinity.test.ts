@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { countUnmetPreferences, getReservedShare } from "./affinity.ts";
+import { countUnmetPreferences, getReservedFraction } from "./affinity.ts";
 import { Host } from "./host.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
 test("uses the larger of the CPU and memory fractions as a node's reserved share", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 4e9, memoryBytes: 8e9 }));
-  expect(getReservedShare(host)).toBe(0);
+  expect(getReservedFraction(host)).toBe(0);
   const reserve = (NanoCPUs: number, MemoryBytes: number) =>
     sampleTask("t", { node: "w1", spec: sampleSpec({ Resources: { Reservations: { NanoCPUs, MemoryBytes } } }) });
   host.load.add(reserve(1e9, 1e9));
-  expect(getReservedShare(host)).toBe(1 / 4);
+  expect(getReservedFraction(host)).toBe(1 / 4);
   host.load.add(reserve(0, 3e9));
-  expect(getReservedShare(host)).toBe(1 / 2);
+  expect(getReservedFraction(host)).toBe(1 / 2);
 });
 
 test("treats a node as fully reserved if it reports no resources and one of its tasks has a reservation", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 0, memoryBytes: 0 }));
   const spec = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1e9 } } });
   host.load.add(sampleTask("t", { node: "w1", spec }));
-  expect(getReservedShare(host)).toBeGreaterThanOrEqual(1);
+  expect(getReservedFraction(host)).toBeGreaterThanOrEqual(1);
 });
 
 test("counts the affinity preferences that a node does not satisfy", () => {

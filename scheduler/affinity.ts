@@ -25,7 +25,7 @@ export function countUnmetPreferences({ prefers }: AffinityRules, node: NodeId):
 }
 
 /** Returns the larger of the reserved CPU fraction and the reserved memory fraction. */
-export function getReservedShare({ node, load }: Host): number {
+export function getReservedFraction({ node, load }: Host): number {
   const { nanoCpus = 0, memoryBytes = 0 } = node.description ?? {};
   return Math.max(getFraction(load.nanoCpus, nanoCpus), getFraction(load.memoryBytes, memoryBytes));
 }

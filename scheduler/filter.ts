@@ -80,7 +80,7 @@ function createNodeFilter<Key>(filter: {
   };
 }
 
-const ready = createNodeFilter({
+const availabilityFilter = createNodeFilter({
   name: "availability",
   // Standalone containers may run on paused and drained nodes, because the user has already chosen the node.
   cacheKey: ({ spec }) => spec.Runtime === "attachment",
@@ -125,9 +125,9 @@ const platform = createNodeFilter({
   name: "platform",
   cacheKey: ({ spec }) => spec.Placement?.Platforms ?? anyPlatform,
   appliesTo: (allowed) => allowed.length > 0,
-  admits: (allowed, node) => isAllowed(allowed, node),
+  admits: (allowed, node) => isPlatformAllowed(allowed, node),
   explain: (nodes) => `unsupported platform on ${formatNodeCount(nodes)}`,
-  reasons: (allowed, node) => (isAllowed(allowed, node) ? [] : [describePlatformMismatch(allowed, node)]),
+  reasons: (allowed, node) => (isPlatformAllowed(allowed, node) ? [] : [describePlatformMismatch(allowed, node)]),
 });
 
 const hostPortFilter: Filter = {
@@ -266,7 +266,7 @@ const diskFilter = createNodeFilter({
 
 /** All filters. The filters from swarmkit come first, in their original order. Skein's own filters follow. */
 export const filters: readonly Filter[] = [
-  ready,
+  availabilityFilter,
   resources,
   pluginFilter,
   constraints,
@@ -333,17 +333,17 @@ export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
 }
 
 /** The explanation used when a node passed the address filter, but allocating a mesh address on it then failed. */
-export const noAddressLeft = explain(new Map([[addressFilter, 1]]));
+export const noAddressExplanation = explain(new Map([[addressFilter, 1]]));
 
 /** Whether the spec allows the node's platform. An empty list allows any platform. */
 export function matchesPlatform(spec: TaskSpec, node: Node): boolean {
-  return isAllowed(spec.Placement?.Platforms ?? anyPlatform, node);
+  return isPlatformAllowed(spec.Placement?.Platforms ?? anyPlatform, node);
 }
 
 type Platforms = NonNullable<NonNullable<TaskSpec["Placement"]>["Platforms"]>;
 const anyPlatform: Platforms = [];
 
-function isAllowed(platforms: Platforms, node: Node): boolean {
+function isPlatformAllowed(platforms: Platforms, node: Node): boolean {
   const { architecture = "", os = "" } = node.description ?? {};
   if (platforms.length === 0 || getNodeQuarantineReason(node) !== undefined) return true;
   return platforms.some(

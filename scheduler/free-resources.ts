@@ -1,5 +1,5 @@
 import type { NodeId } from "../base/id.ts";
-import { countGenericResources, getNames } from "./generic-resources.ts";
+import { countGenericResources, getResourceNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
 
@@ -33,7 +33,7 @@ export function getFreeResources({ node, load }: Host, released?: ReleasedResour
       return offered - (load.generic.get(kind) ?? 0) + (releasedDemand?.generic.get(kind) ?? 0);
     },
     named: (name) => {
-      if (!getNames(genericResources).includes(name)) return "absent";
+      if (!getResourceNames(genericResources).includes(name)) return "absent";
       return (load.names.get(name) ?? 0) > Number(isReleasedHere && released.names.includes(name)) ? "taken" : "free";
     },
   };

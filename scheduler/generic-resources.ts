@@ -37,7 +37,7 @@ export function claimGenericResources(
 }
 
 /** Returns the names of the named resources, in the format "KIND=NAME". */
-export function getNames(resources: readonly GenericResource[] | undefined): readonly string[] {
+export function getResourceNames(resources: readonly GenericResource[] | undefined): readonly string[] {
   return resources === undefined ? noNames : resources.flatMap((resource) => getName(resource) ?? []);
 }
 

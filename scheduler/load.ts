@@ -1,7 +1,7 @@
 import { addToCount } from "../base/collections.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
-import { countGenericResources, type GenericDemand, getNames } from "./generic-resources.ts";
+import { countGenericResources, type GenericDemand, getResourceNames } from "./generic-resources.ts";
 
 /** The resources that a task takes from its node. Only reservations are counted. Limits are ignored. */
 export interface Demand extends GenericDemand {
@@ -53,7 +53,7 @@ export class Load {
     if (!holdsResources(task)) return;
     const demand = getDemand(task.spec, task.ports);
     this.#reserve(demand, by);
-    for (const name of getNames(task.genericResources)) addToCount(this.names, name, by);
+    for (const name of getResourceNames(task.genericResources)) addToCount(this.names, name, by);
     for (const port of demand.hostPorts) addToCount(this.ports, port, by);
   }
 
@@ -88,7 +88,7 @@ export function getExcessDemand(demand: ResourceAmounts, other: ResourceAmounts)
 export function getDemand(spec: TaskSpec, ports: readonly PortConfig[]): Demand {
   const reservations = spec.Resources?.Reservations;
   const resources = reservations?.GenericResources;
-  const { generic, names } = resources === undefined ? noGeneric : getGenericDemand(resources);
+  const { generic, names } = resources === undefined ? noGenericDemand : getGenericDemand(resources);
   return {
     nanoCpus: reservations?.NanoCPUs ?? 0,
     memoryBytes: reservations?.MemoryBytes ?? 0,
@@ -99,10 +99,10 @@ export function getDemand(spec: TaskSpec, ports: readonly PortConfig[]): Demand 
 }
 
 function getGenericDemand(resources: readonly GenericResource[]): GenericDemand {
-  return { generic: countGenericResources(resources), names: getNames(resources) };
+  return { generic: countGenericResources(resources), names: getResourceNames(resources) };
 }
 
-const noGeneric: GenericDemand = { generic: new Map(), names: [] };
+const noGenericDemand: GenericDemand = { generic: new Map(), names: [] };
 const noPorts: readonly string[] = [];
 
 export function getHostPorts(ports: readonly PortConfig[]): readonly string[] {

@@ -16,11 +16,11 @@ import {
 } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
 import type { ReleasedResources } from "./free-resources.ts";
-import { getNames } from "./generic-resources.ts";
+import { getResourceNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import { getDemand } from "./load.ts";
 import type { ServiceLoad } from "./service-load.ts";
-import { type Candidate, createSpread, getLabels, type Spread } from "./spread.ts";
+import { type Candidate, createSpread, getSpreadLabels, type Spread } from "./spread.ts";
 
 /** Tasks with the same service and spec. They are placed together, so that the filters run only once. */
 export interface Group {
@@ -56,7 +56,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const requirements = buildRequirements(group, serviceLoad);
   const { neighbours } = group;
   const activeFilters = getActiveFilters(requirements);
-  const labels = getLabels(group.spec.Placement?.Preferences ?? []);
+  const labels = getSpreadLabels(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const toCandidate = (host: Host): Candidate => {
     const { id } = host.node;
@@ -70,15 +70,15 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const staticFilters = activeFilters.filter(({ dependsOnLoad }) => !dependsOnLoad);
   const loadFilters = activeFilters.filter(({ dependsOnLoad }) => dependsOnLoad);
   const isEligible = (host: Host): boolean => findRejectingFilter(staticFilters, requirements, host) === undefined;
-  const isFull = (host: Host): boolean => findRejectingFilter(loadFilters, requirements, host) !== undefined;
-  const fits = (host: Host): boolean => isEligible(host) && !isFull(host);
+  const hasNoCapacity = (host: Host): boolean => findRejectingFilter(loadFilters, requirements, host) !== undefined;
+  const fits = (host: Host): boolean => isEligible(host) && !hasNoCapacity(host);
   const needsFullRanking = neighbours !== undefined && (neighbours.byReserved || neighbours.prefers.length > 0);
   if (labels.length > 0 || needsFullRanking) {
     const cacheKey = getCacheKey(requirements);
     const eligibleHosts =
       cacheKey === undefined ? [...fleet.all()].filter(isEligible) : fleet.getEligibleHosts(cacheKey, isEligible);
-    const candidates = eligibleHosts.filter((host) => !isFull(host)).map(toCandidate);
-    return new RankedSelector(createSpread(labels, candidates), isFull);
+    const candidates = eligibleHosts.filter((host) => !hasNoCapacity(host)).map(toCandidate);
+    return new RankedSelector(createSpread(labels, candidates), hasNoCapacity);
   }
   const isUnused = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
   // Skip the search for unused hosts if the service already has a task on every host.
@@ -89,7 +89,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
     () => {
       const used = new Set([...serviceLoad.nodes(), ...failures.keys()]);
       const hosts = [...used].flatMap((id) => fleet.get(id) ?? []).filter(fits);
-      return new RankedSelector(createSpread([], hosts.map(toCandidate)), isFull);
+      return new RankedSelector(createSpread([], hosts.map(toCandidate)), hasNoCapacity);
     },
   );
 }
@@ -109,7 +109,7 @@ export function confirmPlacement(
 }
 
 function getReleasedResources({ spec, ports, genericResources }: Task, node: NodeId): ReleasedResources {
-  return { node, demand: getDemand(spec, ports), names: getNames(genericResources) };
+  return { node, demand: getDemand(spec, ports), names: getResourceNames(genericResources) };
 }
 
 /** Builds the requirements that a node must meet to run the tasks in this group. */
@@ -138,11 +138,11 @@ const emptyServiceLoad = { liveOn: () => 0 };
 /** Ranks all eligible hosts before the first task is placed. */
 class RankedSelector implements HostSelector {
   readonly #spread: Spread;
-  readonly #isFull: (host: Host) => boolean;
+  readonly #hasNoCapacity: (host: Host) => boolean;
 
-  constructor(spread: Spread, isFull: (host: Host) => boolean) {
+  constructor(spread: Spread, hasNoCapacity: (host: Host) => boolean) {
     this.#spread = spread;
-    this.#isFull = isFull;
+    this.#hasNoCapacity = hasNoCapacity;
   }
 
   best(): Host | undefined {
@@ -153,7 +153,7 @@ class RankedSelector implements HostSelector {
     const best = this.#spread.best();
     if (best === undefined) return;
     best.ofService += 1;
-    this.#spread.settle(this.#isFull(best.host));
+    this.#spread.settle(this.#hasNoCapacity(best.host));
   }
 }
 

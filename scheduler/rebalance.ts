@@ -8,7 +8,7 @@ import { type Bin, buildGroup, distributeEvenly } from "./distribute.ts";
 import { findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Host } from "./host.ts";
 import { buildRequirements, type Group, getActiveFilters } from "./place.ts";
-import { getLabels } from "./spread.ts";
+import { getSpreadLabels } from "./spread.ts";
 
 /**
  * Returns the fewest moves needed to make the distribution of tasks as even as a fresh placement. Ineligible nodes (not
@@ -29,7 +29,7 @@ export function rebalance(input: {
   const hostBins = [...filterEligibleHosts(requirements, input.hosts)]
     .sort(byLoad)
     .map((host, rank) => toNodeCapacityBin(host, { ask: requirements, rank, failures }));
-  const tree = buildTree(getLabels(group.spec.Placement?.Preferences ?? []), hostBins, 0);
+  const tree = buildTree(getSpreadLabels(group.spec.Placement?.Preferences ?? []), hostBins, 0);
   const targets = distributeEvenly(tree, tree.count);
   const changes = hostBins.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);

@@ -1,5 +1,5 @@
 import { Heap } from "../base/heap.ts";
-import { getReservedShare } from "./affinity.ts";
+import { getReservedFraction } from "./affinity.ts";
 import { getAttributeReader } from "./constraint.ts";
 import type { Host } from "./host.ts";
 
@@ -42,7 +42,7 @@ export function createSpread(labels: readonly string[], candidates: readonly Can
 }
 
 /** Returns the labels in the placement preferences. Like swarmkit, it ignores any descriptor that is not a label. */
-export function getLabels(preferences: readonly { readonly Spread?: { readonly SpreadDescriptor: string } }[]) {
+export function getSpreadLabels(preferences: readonly { readonly Spread?: { readonly SpreadDescriptor: string } }[]) {
   const descriptors = preferences.map(({ Spread }) => Spread?.SpreadDescriptor ?? "");
   return descriptors.filter((descriptor) => /^(node|engine)\.labels\../i.test(descriptor));
 }
@@ -109,7 +109,7 @@ function isBetterCandidate(left: Candidate, right: Candidate): boolean {
     left.failures - right.failures ||
     (left.unmet ?? 0) - (right.unmet ?? 0) ||
     left.ofService - right.ofService ||
-    (left.byReserved === true ? getReservedShare(left.host) - getReservedShare(right.host) : 0) ||
+    (left.byReserved === true ? getReservedFraction(left.host) - getReservedFraction(right.host) : 0) ||
     left.host.load.wanted - right.host.load.wanted;
   return order === 0 ? left.host.node.id < right.host.node.id : order < 0;
 }

@@ -15,11 +15,17 @@ import { indexes } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
-import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
+import { type Drain, findNewlyStoppingTasks, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
 import { buildNodeItems, getAssignedTasks, ItemCache } from "./node-items.ts";
 import { ProxyPart } from "./proxy-part.ts";
-import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
+import {
+  buildEndpointItem,
+  buildIngressItems,
+  buildNetworkItem,
+  buildPeerItem,
+  buildServiceItem,
+} from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
 /** The nodes whose assignments may have been changed by a Raft entry. */
@@ -120,7 +126,7 @@ export class Assigner {
     const nodes = new Set(affected.own);
     for (const id of affected.affectsAllNodes ? this.#nodeItems.keys() : affected.own) this.#staleNodeIds.add(id);
     const [peers, ingress] = [this.#peers.version, this.#ingress.version];
-    for (const id of affected.peers) this.#put(this.#peers, `peer/${id}`, view.node(id), peerItem);
+    for (const id of affected.peers) this.#put(this.#peers, `peer/${id}`, view.node(id), buildPeerItem);
     this.#refreshPorts(view, affected);
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
@@ -142,9 +148,9 @@ export class Assigner {
    */
   beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
     const view = this.#view();
-    const find = (): readonly Task[] =>
-      changes === undefined ? [...view.tasks()].filter(isStopping) : findNewlyStopping(changes);
-    const drains = this.#guard.make({ id: "stopping tasks" }, () => planDrains(view, find())) ?? [];
+    const findStoppingTasks = (): readonly Task[] =>
+      changes === undefined ? [...view.tasks()].filter(isStopping) : findNewlyStoppingTasks(changes);
+    const drains = this.#guard.make({ id: "stopping tasks" }, () => planDrains(view, findStoppingTasks())) ?? [];
     for (const drain of drains) {
       for (const { id, nodeId } of drain.tasks) {
         this.#getDrainingTasks(drain).add(id);
@@ -197,7 +203,7 @@ export class Assigner {
     this.#staleNodeIds.clear();
     this.#networks.clear();
     [this.#peers, this.#ingress] = [new SharedPart(), new SharedPart()];
-    for (const node of view.nodes()) this.#put(this.#peers, `peer/${node.id}`, node, peerItem);
+    for (const node of view.nodes()) this.#put(this.#peers, `peer/${node.id}`, node, buildPeerItem);
     for (const service of view.find("service", "trait", "ingress")) {
       for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }
@@ -251,7 +257,7 @@ export class Assigner {
     const view = this.#view();
     const part = new SharedPart();
     const network = view.network(id);
-    if (network !== undefined) this.#put(part, `network/${id}`, network, networkItem);
+    if (network !== undefined) this.#put(part, `network/${id}`, network, buildNetworkItem);
     if (network?.kind === "overlay") {
       for (const task of view.find("task", "network", id)) this.#putEndpoint(view, id, part, task.id);
       for (const service of view.find("service", "network", id)) this.#putService(view, id, part, service.id);
@@ -289,7 +295,7 @@ export class Assigner {
 
   /** Returns undefined if the items cannot be built. */
   #buildPortItems(view: IndexedView, service: Service): readonly PortItem[] | undefined {
-    return this.#guard.make(service, () => ingressItems(view, service));
+    return this.#guard.make(service, () => buildIngressItems(view, service));
   }
 
   /** Returns the nodes that use a changed network, grouped by whether their update can be deferred. */
@@ -308,7 +314,7 @@ export class Assigner {
     };
     for (const id of affected.networks) {
       const key = `network/${id}`;
-      refresh(id, key, (part) => this.#put(part, key, view.network(id), networkItem));
+      refresh(id, key, (part) => this.#put(part, key, view.network(id), buildNetworkItem));
     }
     for (const [id, tasks] of affected.endpoints) {
       for (const taskId of tasks) {
@@ -332,18 +338,18 @@ export class Assigner {
    * events can happen in either order, so this method is called after each of them.
    */
   #evictIfUnused(id: NetworkId): void {
-    const isRead = (this.#networks.get(id)?.readers.size ?? 0) > 0;
-    if (!isRead && this.#view().network(id) === undefined) this.#networks.delete(id);
+    const hasReaders = (this.#networks.get(id)?.readers.size ?? 0) > 0;
+    if (!hasReaders && this.#view().network(id) === undefined) this.#networks.delete(id);
   }
 
   #putEndpoint(view: IndexedView, id: NetworkId, part: SharedPart, taskId: TaskId): void {
     const task = view.network(id)?.kind === "overlay" ? view.task(taskId) : undefined;
-    this.#put(part, `endpoint/${id}/${taskId}`, task, (row) => endpointItem(view, id, row));
+    this.#put(part, `endpoint/${id}/${taskId}`, task, (row) => buildEndpointItem(view, id, row));
   }
 
   #putService(view: IndexedView, id: NetworkId, part: SharedPart, serviceId: ServiceId): void {
     const service = view.network(id)?.kind === "overlay" ? view.service(serviceId) : undefined;
-    this.#put(part, `service/${id}/${serviceId}`, service, (row) => serviceItem(view, id, row));
+    this.#put(part, `service/${id}/${serviceId}`, service, (row) => buildServiceItem(view, id, row));
   }
 
   #put<Row extends { readonly id: string }>(

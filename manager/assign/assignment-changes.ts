@@ -21,7 +21,7 @@ import type { FaultGuard } from "./fault-guard.ts";
 import { findImageNodes } from "./image-items.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
-import { getPublishOptions, ingressPorts, isReady } from "./shared-items.ts";
+import { getIngressPorts, getPublishOptions, isReady } from "./shared-items.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
@@ -74,8 +74,9 @@ export class AssignmentChanges {
         return;
       case "node":
         this.own.add(asId(pair.id));
-        if (nodeFingerprint(pair.row) !== nodeFingerprint(pair.before)) this.#markNodeAddressChanged(asId(pair.id));
-        if (pair.row && pair.before && underlayFingerprint(pair.row) !== underlayFingerprint(pair.before))
+        if (getNodeFingerprint(pair.row) !== getNodeFingerprint(pair.before))
+          this.#markNodeAddressChanged(asId(pair.id));
+        if (pair.row && pair.before && getUnderlayFingerprint(pair.row) !== getUnderlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
         this.#collectKeyChange(pair.row, pair.before);
         if (isIngressCandidate(pair.row) !== isIngressCandidate(pair.before)) this.hasNewIngressSelection = true;
@@ -135,7 +136,7 @@ export class AssignmentChanges {
     if (getRoutes(row).length + getRoutes(before).length === 0) return;
     this.routes.add(id);
     // Task assignments include the ports of the service's routes. Rebuild the task assignments if those ports change.
-    if (row?.specVersion === before?.specVersion && routePortsFingerprint(row) === routePortsFingerprint(before))
+    if (row?.specVersion === before?.specVersion && getRoutePortsFingerprint(row) === getRoutePortsFingerprint(before))
       return;
     for (const { nodeId } of this.#view.tasksOfService(id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
@@ -157,7 +158,7 @@ export class AssignmentChanges {
   #collectServiceChange(row: Service | undefined, before: Service | undefined): void {
     for (const service of [row, before]) {
       if (isMoveActive(service?.move)) this.own.add(service.move.to);
-      if (service === undefined || serviceFingerprint(row) === serviceFingerprint(before)) continue;
+      if (service === undefined || getServiceFingerprint(row) === getServiceFingerprint(before)) continue;
       this.#markService(
         service.id,
         getNetworks(getServingService(service)).map(({ Target }) => asId(Target)),
@@ -168,7 +169,7 @@ export class AssignmentChanges {
     // Host-mode ports are node-specific assignments, so a change of the publish options affects every node that runs
     // one of the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
-    if (row === undefined || (authFingerprint(row) === authFingerprint(before) && hasSamePublishOptions)) return;
+    if (row === undefined || (getAuthFingerprint(row) === getAuthFingerprint(before) && hasSamePublishOptions)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
 
@@ -186,7 +187,7 @@ export class AssignmentChanges {
       !isSame(task.attachments, before.attachments);
     if (isReconnected) this.#markEndpoints(before);
     if (isReconnected || hasEndpoint(row) !== hasEndpoint(before)) this.#markEndpoints(task);
-    if (!isReconnected && recordsFingerprint(row) === recordsFingerprint(before)) return;
+    if (!isReconnected && getRecordsFingerprint(row) === getRecordsFingerprint(before)) return;
     this.#markService(
       task.serviceId,
       task.attachments.map(({ networkId }) => networkId),
@@ -220,25 +221,25 @@ function getTrustedRootsKey(cluster: Cluster | undefined): string {
 }
 
 /** The node fields that are sent to other nodes: the node index and the data path address. */
-function nodeFingerprint(node: Node | undefined): string {
+function getNodeFingerprint(node: Node | undefined): string {
   return node === undefined ? "" : `${node.slice} ${node.dataPathAddress}`;
 }
 
 /**
  * A fingerprint of the remaining node fields that are sent to peers: path MTU, manager status and NAT source addresses.
  */
-function underlayFingerprint(node: Node): string {
+function getUnderlayFingerprint(node: Node): string {
   return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()}`;
 }
 
-function serviceFingerprint(service: Service | undefined): string {
+function getServiceFingerprint(service: Service | undefined): string {
   if (service === undefined || service.removedAt !== undefined) return "";
   const { spec, endpoint } = service;
   return JSON.stringify([
     spec.Name,
     getNetworks(getServingService(service)),
     endpoint.virtualIps,
-    ingressPorts(service),
+    getIngressPorts(service),
     getPublishOptions(service),
   ]);
 }
@@ -248,12 +249,12 @@ function serviceFingerprint(service: Service | undefined): string {
  * previous spec while an update waits for its release command or canary. The existing replicas may still use those
  * credentials during that time.
  */
-function authFingerprint(service: Service | undefined): string | undefined {
+function getAuthFingerprint(service: Service | undefined): string | undefined {
   if (service === undefined || !isHeld(service)) return service?.registryAuth;
   return JSON.stringify([service.registryAuth, service.previousRegistryAuth, service.specVersion]);
 }
 
-function routePortsFingerprint(service: Service | undefined): string {
+function getRoutePortsFingerprint(service: Service | undefined): string {
   const specs = service === undefined ? [] : [service.spec, service.previousSpec ?? service.spec];
   const ports = specs.map((spec) => getServiceSettings(spec).routes.map(({ name, port }) => [name, port]));
   return JSON.stringify([ports, service?.previousSpecVersion]);
@@ -264,12 +265,12 @@ function isIngressCandidate(node: Node | undefined): boolean {
 }
 
 function getIngressKeys(service: Service | undefined): readonly string[] {
-  const ports = service === undefined ? [] : ingressPorts(service);
+  const ports = service === undefined ? [] : getIngressPorts(service);
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
 /** Returns a fingerprint of the task fields that affect the service's load balancer backends and DNS records. */
-function recordsFingerprint(task: Task | undefined): string {
+function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";
   return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task)]);

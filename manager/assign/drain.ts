@@ -5,7 +5,7 @@ import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts"
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
-import { ingressPorts, isBackend } from "./shared-items.ts";
+import { getIngressPorts, isBackend } from "./shared-items.ts";
 
 /**
  * A connection drain. It lists the running tasks of a service that must stop, and the nodes whose load balancers may
@@ -29,7 +29,7 @@ export interface Drain {
 /**
  * Returns the tasks that must stop because of these changes, and that are therefore removed from the load balancers.
  */
-export function findNewlyStopping(changes: readonly AppliedChange[]): readonly Task[] {
+export function findNewlyStoppingTasks(changes: readonly AppliedChange[]): readonly Task[] {
   return changes.flatMap(({ change, before }) => {
     if (change.table !== "task" || change.row === undefined || before === undefined) return [];
     return isStopping(change.row) && isBackend(before as Task) ? change.row : []; // Both rows belong to the task table.
@@ -63,7 +63,7 @@ function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly
 function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
   const getNetworkNodes = (id: NetworkId): readonly NodeId[] => {
-    const nodes = nodesByNetwork.get(id) ?? findNodesOn(view, id);
+    const nodes = nodesByNetwork.get(id) ?? findNodesOnNetwork(view, id);
     nodesByNetwork.set(id, nodes);
     return nodes;
   };
@@ -71,7 +71,7 @@ function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): r
     const service = view.service(serviceId);
     if (service === undefined || service.removedAt !== undefined) return [];
     const networks = new Set(tasks.flatMap(({ attachments }) => attachments.map(({ networkId }) => networkId)));
-    const isPublished = ingressPorts(service).length > 0;
+    const isPublished = getIngressPorts(service).length > 0;
     const callers = new Set(
       isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(getNetworkNodes),
     );
@@ -81,7 +81,7 @@ function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): r
   });
 }
 
-function findNodesOn(view: IndexedView, id: NetworkId): readonly NodeId[] {
+function findNodesOnNetwork(view: IndexedView, id: NetworkId): readonly NodeId[] {
   if (view.network(id)?.kind !== "overlay") return [];
   return [
     ...new Set(view.find("task", "network", id).flatMap((task) => (isTerminal(task) ? [] : (task.nodeId ?? [])))),

@@ -26,16 +26,16 @@ export function buildImageItems(
 ): readonly (ImageItem | BlobItem)[] {
   if (node.description?.hasImageStore !== true) return [];
   // The destination node of a volume move pulls the image in advance, before any task is assigned to that node.
-  const incoming = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
-  const used = [...activeTasks, ...incoming].flatMap((task) => findTaskImage(view, task) ?? []);
-  const images = new Set([...view.find("image", "node", node.id), ...used]);
+  const incomingTasks = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
+  const usedImages = [...activeTasks, ...incomingTasks].flatMap((task) => findTaskImage(view, task) ?? []);
+  const images = new Set([...view.find("image", "node", node.id), ...usedImages]);
   return [
-    ...[...images].map((image) => imageItem(image, node.id)),
+    ...[...images].map((image) => buildImageItem(image, node.id)),
     ...view.find("layerUpload", "node", node.id).map(({ layer }): BlobItem => ({ kind: "blob", digest: layer.digest })),
   ];
 }
 
-function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
+function buildImageItem(image: StoredImage, nodeId: NodeId): ImageItem {
   return {
     kind: "image",
     digest: image.id,

@@ -32,7 +32,7 @@ export class ItemCache {
   task(task: Task, registryAuth: string | undefined): TaskItem {
     const cached = this.#tasks.get(task);
     if (cached !== undefined && cached.registryAuth === registryAuth) return cached.item;
-    const item = taskItem(task, registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image));
+    const item = buildTaskItem(task, registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image));
     this.#tasks.set(task, { item, registryAuth });
     return item;
   }
@@ -146,7 +146,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
   };
 }
 
-function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
+function buildTaskItem(task: Task, registryAuth: string | undefined): TaskItem {
   const { id, serviceId, serviceName, serviceLabels, slot, spec, desiredState, attachments } = task;
   return {
     kind: "task",

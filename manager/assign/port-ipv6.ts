@@ -37,6 +37,10 @@ export function getDirectIpv6(
  * Engine driver. That network would provide the task's default route, and replies would bypass the routing mesh.
  */
 function canRouteIpv6(view: View, networkIds: readonly string[]): boolean {
-  const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);
-  return open.some(({ ipv6 }) => ipv6 !== undefined) && open.every(({ vni }) => vni !== 0);
+  const nonInternalNetworks = networkIds
+    .flatMap((id) => view.network(asId(id)) ?? [])
+    .filter(({ spec }) => !spec.Internal);
+  return (
+    nonInternalNetworks.some(({ ipv6 }) => ipv6 !== undefined) && nonInternalNetworks.every(({ vni }) => vni !== 0)
+  );
 }

@@ -10,9 +10,9 @@ import { canaryLabels } from "../../model/release/canary.ts";
 import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { IndexedView } from "../store/reads.ts";
-import { findReferenced, getRoutes } from "../store/routes.ts";
+import { findReferencedSecretOrConfig, getRoutes } from "../store/routes.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { byAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
+import { compareByAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
 /**
@@ -70,7 +70,7 @@ export class ProxyPart {
       certificates.push({ host, fileId });
     }
     for (const reference of listRouteReferences(routes)) {
-      const row = findReferenced(view, reference);
+      const row = findReferencedSecretOrConfig(view, reference);
       if (row === undefined) continue; // The secret or config may be missing, because a leader that runs an older version lets users remove it while a route uses it.
       const fileId = getProxyFileId(reference.kind, reference.name);
       files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(row.spec) });
@@ -116,7 +116,7 @@ function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "cer
     backends: (isPreview(route) ? canaries : tasks)
       .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
-      .sort(byAddress),
+      .sort(compareByAddress),
   }));
   const replicas =
     spec.Mode.Replicated === undefined ? Math.max(1, tasks.length) : (spec.Mode.Replicated.Replicas ?? 1);

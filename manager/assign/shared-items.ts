@@ -42,7 +42,7 @@ export function isReady(task: Task): boolean {
 }
 
 /** Builds the assignment item that carries this node's address to other nodes. */
-export function peerItem(peer: Node): PeerItem | undefined {
+export function buildPeerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = getPeerEncryption(peer);
   const pathMtu = getPathMtu(peer);
@@ -62,7 +62,7 @@ export function peerItem(peer: Node): PeerItem | undefined {
 }
 
 /** Builds the assignment that describes a network. It is sent to the nodes that run a task on that network. */
-export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: Network): NetworkItem {
+export function buildNetworkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: Network): NetworkItem {
   const { Name: name, Internal: internal, Labels: labels, Options: options } = spec;
   const local = { driver: spec.Driver, ...(spec.ConfigFrom && { configFrom: spec.ConfigFrom.Network }) };
   return {
@@ -84,7 +84,7 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: N
  * Builds a task's endpoint on an overlay network. The endpoint exists for as long as the container may exist, including
  * while the container is stopping.
  */
-export function endpointItem(view: View, networkId: NetworkId, task: Task): EndpointItem | undefined {
+export function buildEndpointItem(view: View, networkId: NetworkId, task: Task): EndpointItem | undefined {
   if (isTerminal(task) || task.nodeId === undefined || !isAssigned(task)) return undefined;
   const node = view.node(task.nodeId);
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
@@ -95,7 +95,7 @@ export function endpointItem(view: View, networkId: NetworkId, task: Task): Endp
 }
 
 /** Builds the item with a service's DNS names and backends on an overlay network. */
-export function serviceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
+export function buildServiceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
   const network = getNetworks(getServingService(service)).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
@@ -104,7 +104,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   // As in Docker, a standalone container has no DNS records while it is stopped.
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
-    selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(byAddress);
+    selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress);
   const starting = toNamedTasks(tasks.filter(isAwaitingPorts));
   return {
     kind: "service",
@@ -132,13 +132,13 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
  * Builds the items for the service's ingress ports. Every node gets every ingress port, even if the service has no
  * backends, so that connections are refused instead of timing out.
  */
-export function ingressItems(view: View, service: Service): readonly PortItem[] {
-  const ports = ingressPorts(service);
+export function buildIngressItems(view: View, service: Service): readonly PortItem[] {
+  const ports = getIngressPorts(service);
   if (ports.length === 0) return [];
   const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
   // Computed once, because a service can have thousands of ports.
   const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
-  const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(byAddress);
+  const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);
   const canaries = new Map(tasks.flatMap((task) => (task.canary === undefined ? [] : [[task.id, task] as const])));
   return ports.map((port) => ({
     kind: "port",
@@ -178,7 +178,7 @@ export function getPublishOptions(service: Service | undefined): Pick<PortItem, 
 }
 
 /** The service's ports on the routing mesh. */
-export function ingressPorts(service: Service): Service["endpoint"]["ports"] {
+export function getIngressPorts(service: Service): Service["endpoint"]["ports"] {
   if (service.removedAt !== undefined) return [];
   return service.endpoint.ports.filter((port) => port.PublishMode === "ingress");
 }
@@ -196,6 +196,6 @@ export function toBackends(view: View, task: Task, port: number): PortItem["back
   return [{ taskId: id, address: gatewayAddress, port, ...(hasIpv6(view, task) && { hasIpv6: true }) }];
 }
 
-export function byAddress(left: { readonly address: string }, right: { readonly address: string }): number {
+export function compareByAddress(left: { readonly address: string }, right: { readonly address: string }): number {
   return left.address < right.address ? -1 : 1;
 }

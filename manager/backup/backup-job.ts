@@ -7,17 +7,17 @@ import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { isLive, isRunning } from "../../model/task/task.ts";
-import { findUsers, getNodeName, listTasks, listVolumes, locateReplica, type Replica } from "./replica.ts";
+import { findTasksUsingVolumes, getNodeName, listTasks, listVolumes, locateReplica, type Replica } from "./replica.ts";
 
 /** The reason why a backup or restore cannot start now. */
-export interface Obstacle {
+export interface BackupObstacle {
   readonly obstacle: string;
   /** True if the obstacle is temporary and will go away without user action. */
   readonly isBrief?: boolean;
 }
 
 /** Returns the node that has the replica's data, if that node is ready. */
-export function findDataNode(view: View, replica: Replica): NodeId | Obstacle {
+export function findDataNode(view: View, replica: Replica): NodeId | BackupObstacle {
   const location = locateReplica(view, replica);
   if (location.kind === "wait") return { obstacle: location.reason, isBrief: location.isBrief === true };
   if (location.kind === "anywhere") return { obstacle: "the replica has no volume data yet" };
@@ -41,7 +41,7 @@ interface BackupInput extends Replica {
  * Returns the job that backs up the replica's data. In `stop` mode, this is the first pass, which copies the data while
  * the task is still running.
  */
-export function planBackupJob(view: View, input: BackupInput): BackupJob | Obstacle {
+export function planBackupJob(view: View, input: BackupInput): BackupJob | BackupObstacle {
   const { service, slot, policy, nodeId, runId, now } = input;
   const { mode, command } = policy;
   const tasks = listTasks(view, input).filter(isLive);
@@ -59,12 +59,12 @@ export function planBackupJob(view: View, input: BackupInput): BackupJob | Obsta
     if (running === undefined) return { obstacle: "no task is running, so the dump command cannot run" };
     return { kind: "dump", taskId: running.id, command, tags: formatTags(description, { partCount: 1 }) };
   }
-  const selected = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
-  const missing = selected.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
-  if (missing !== undefined || selected.length < policy.sources.length)
-    return { obstacle: `volume ${missing?.name ?? policy.sources.join(", ")} does not exist yet` };
-  const volumes = selected.map(({ name, path }) => {
-    return { name, tags: formatTags(description, { partCount: selected.length, volume: name, path }) };
+  const selectedVolumes = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
+  const missingVolume = selectedVolumes.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
+  if (missingVolume !== undefined || selectedVolumes.length < policy.sources.length)
+    return { obstacle: `volume ${missingVolume?.name ?? policy.sources.join(", ")} does not exist yet` };
+  const volumes = selectedVolumes.map(({ name, path }) => {
+    return { name, tags: formatTags(description, { partCount: selectedVolumes.length, volume: name, path }) };
   });
   if (mode === "live") return { kind: "volumes", volumes };
   if (mode === "stop") return { kind: "volumes", volumes, isWarmUp: true };
@@ -83,7 +83,7 @@ export function planBackupJob(view: View, input: BackupInput): BackupJob | Obsta
 function findWriters(view: View, { service, nodeId }: BackupInput, volumes: readonly { readonly name: string }[]) {
   const stack = service.spec.Labels[stackLabel];
   const names = volumes.map(({ name }) => name);
-  return findUsers(view, nodeId, names).filter(
+  return findTasksUsingVolumes(view, nodeId, names).filter(
     ({ status, serviceLabels, spec }) =>
       status.state === "running" &&
       serviceLabels[stackLabel] === stack &&

@@ -14,7 +14,7 @@ import type { BackupTarget } from "../../model/backup/target.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Service } from "../../model/service/service.ts";
 
-interface Subject {
+interface ProblemSubject {
   readonly about: Problem["about"];
   /** The name of the service or cluster state backup, as shown in problem titles. */
   readonly name: string;
@@ -41,7 +41,7 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
 export function findClusterBackupProblems(view: View, target: BackupTarget, now: Instant): readonly Problem[] {
   const { id, clusterState } = target;
   if (clusterState === undefined) return [];
-  const subject: Subject = {
+  const subject: ProblemSubject = {
     about: { kind: "swarm", id: "", name: "backups" },
     name: `the cluster state to ${id}`,
     policy: { schedule: { expression: clusterState.schedule, timezone: "UTC" } },
@@ -58,7 +58,7 @@ function describeInvalidPolicy({ spec }: Service): string {
   }
 }
 
-function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Subject, now: Instant) {
+function checkSchedule(view: View, row: BackupSchedule | undefined, subject: ProblemSubject, now: Instant) {
   const slots = Object.entries(row?.slots ?? {});
   // Suspended schedules are reported as a separate problem.
   const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
@@ -69,7 +69,11 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Sub
   });
 }
 
-function checkFailures(id: string, { failures = {} }: SlotStatus, { about, name, selector }: Subject): Problem[] {
+function checkFailures(
+  id: string,
+  { failures = {} }: SlotStatus,
+  { about, name, selector }: ProblemSubject,
+): Problem[] {
   const kinds = [
     ["backup", "error", `The last backup of ${name} failed`, "run"],
     ["verify", "error", `The backup of ${name} failed verification`, "verify"],
@@ -83,7 +87,7 @@ function checkFailures(id: string, { failures = {} }: SlotStatus, { about, name,
   });
 }
 
-function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant): Problem[] {
+function checkAge(id: string, status: SlotStatus, subject: ProblemSubject, now: Instant): Problem[] {
   const { about, name, policy, selector } = subject;
   const { since, lastGoodAt } = status;
   // If the last backup has a timestamp in the future, its age is unknown. Trusting that timestamp would suppress the

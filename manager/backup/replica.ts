@@ -58,20 +58,20 @@ export function locateReplica(view: View, replica: Replica): VolumeLocation {
 }
 
 /** Returns the tasks that may be using one of the volumes on that node. Tasks of all services are included. */
-export function findUsers(view: View, nodeId: NodeId, names: readonly string[]): readonly Task[] {
+export function findTasksUsingVolumes(view: View, nodeId: NodeId, names: readonly string[]): readonly Task[] {
   const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
   return [...new Set(copies.flatMap((copy) => findMountingTasks(view, copy)))];
 }
 
 /** Whether the node has confirmed that none of the replica's containers is running or can still start. */
-export function hasStopped(view: View, replica: Replica, nodeId: NodeId): boolean {
+export function hasReplicaStopped(view: View, replica: Replica, nodeId: NodeId): boolean {
   return listTasks(view, replica).every((task) => task.nodeId !== nodeId || !isAssigned(task) || isTerminal(task));
 }
 
 /**
  * Whether the node is down or was removed. Returns false for a node whose state is still unknown after a leader change.
  */
-export function isLost(view: View, nodeId: NodeId): boolean {
+export function isNodeLost(view: View, nodeId: NodeId): boolean {
   return (view.node(nodeId)?.status.state ?? "down") === "down";
 }
 

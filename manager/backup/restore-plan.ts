@@ -12,9 +12,9 @@ import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint
 import { getAvailability } from "../volume/copies.ts";
 import {
   findLastNode,
-  findUsers,
+  findTasksUsingVolumes,
   getNodeName,
-  isLost,
+  isNodeLost,
   listVolumes,
   locateReplica,
   type Replica,
@@ -40,27 +40,31 @@ export function planRestoreJob(
 ): { readonly job: RestoreJob; readonly warnings: readonly string[] } {
   const { kind, service, backup, nodeId } = input;
   const policy = getBackupPolicy(service.spec);
-  const mounted = listVolumes(view, input, nodeId);
+  const mountedVolumes = listVolumes(view, input, nodeId);
   const dump = backup.parts.find(({ volume }) => volume === undefined)?.snapshot;
   const command = policy?.restoreCommand;
   if (dump !== undefined && command === undefined && (kind !== "verify" || policy?.verifyCommand !== undefined))
-    throw fail(`backup ${backup.id} is a dump: set the label ${backupLabel.restoreCommand} to a command that loads it`);
-  const parts = matchParts(mounted, backup);
+    throw createRestoreError(
+      `backup ${backup.id} is a dump: set the label ${backupLabel.restoreCommand} to a command that loads it`,
+    );
+  const parts = matchParts(mountedVolumes, backup);
   if (dump === undefined && parts.size === 0) {
     const names = backup.parts.map(({ volume }) => volume).join(", ");
-    throw fail(`service ${service.spec.Name} mounts none of the volumes in backup ${backup.id} (${names})`);
+    throw createRestoreError(
+      `service ${service.spec.Name} mounts none of the volumes in backup ${backup.id} (${names})`,
+    );
   }
   const isRestored = (volume: ReplicaVolume): boolean =>
     dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
   // An in-place restore changes only the volumes that are in the backup. A recovery on another node and a verification
   // in a scratch container both start with no volumes, so they must create every mounted volume.
-  const volumes = (kind === "restore" ? mounted.filter(isRestored) : mounted).map((volume) => {
+  const volumes = (kind === "restore" ? mountedVolumes.filter(isRestored) : mountedVolumes).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
   });
   const checkCommand = kind === "verify" ? policy?.verifyCommand : undefined;
   const effect = kind === "restore" ? "keeps its current data" : "starts empty";
-  const unused = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
+  const unusedParts = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
   return {
     job: {
       kind: "restore",
@@ -69,10 +73,10 @@ export function planRestoreJob(
       ...(checkCommand !== undefined && { checkCommand }),
     },
     warnings: [
-      ...mounted
+      ...mountedVolumes
         .filter((volume) => !isRestored(volume))
         .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
-      ...unused.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
+      ...unusedParts.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
     ],
   };
 }
@@ -81,11 +85,11 @@ export function planRestoreJob(
  * Matches the mounted volumes to the parts of the backup by volume name. Falls back to the mount path, because a
  * templated name can differ between nodes.
  */
-function matchParts(mounted: readonly ReplicaVolume[], { parts }: StoredBackup): Map<ReplicaVolume, BackupPart> {
-  const names = mounted.map(({ name }) => toTagValue(name));
+function matchParts(mountedVolumes: readonly ReplicaVolume[], { parts }: StoredBackup): Map<ReplicaVolume, BackupPart> {
+  const names = mountedVolumes.map(({ name }) => toTagValue(name));
   const renamedParts = parts.filter(({ volume }) => volume !== undefined && !names.includes(volume));
   return new Map(
-    mounted.flatMap((volume) => {
+    mountedVolumes.flatMap((volume) => {
       const part =
         parts.find((candidate) => candidate.volume === toTagValue(volume.name)) ??
         renamedParts.find(({ path }) => path === toTagValue(volume.path));
@@ -99,16 +103,17 @@ export function findRestoreNode(view: View, replica: Replica): NodeId | undefine
   const location = locateReplica(view, replica);
   const { Name } = replica.service.spec;
   if (location.kind === "anywhere") return findLiveNode(view, replica);
-  if (location.kind === "wait" && location.isBrief === true) throw fail(`${location.reason}: retry in a moment`);
-  if (location.kind === "node" && !isLost(view, location.nodeId)) return location.nodeId;
+  if (location.kind === "wait" && location.isBrief === true)
+    throw createRestoreError(`${location.reason}: retry in a moment`);
+  if (location.kind === "node" && !isNodeLost(view, location.nodeId)) return location.nodeId;
   const cause = location.kind === "node" ? `node ${getNodeName(view, location.nodeId)} is down` : location.reason;
   const fix = `to start it on another node, run "skein service recover ${Name} --from-backup"`;
-  throw fail(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
+  throw createRestoreError(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
 }
 
 function findLiveNode(view: View, replica: Replica): NodeId | undefined {
   const nodeId = findLastNode(view, replica);
-  return nodeId === undefined || isLost(view, nodeId) ? undefined : nodeId;
+  return nodeId === undefined || isNodeLost(view, nodeId) ? undefined : nodeId;
 }
 
 /**
@@ -118,17 +123,18 @@ function findLiveNode(view: View, replica: Replica): NodeId | undefined {
 export function findLostCopies(view: View, replica: Replica): readonly Volume[] {
   const { Name } = replica.service.spec;
   const location = locateReplica(view, replica);
-  if (location.kind === "wait" && location.isBrief === true) throw fail(`${location.reason}: retry in a moment`);
+  if (location.kind === "wait" && location.isBrief === true)
+    throw createRestoreError(`${location.reason}: retry in a moment`);
   const lastNodeId = location.kind === "node" ? location.nodeId : findLastNode(view, replica);
   const copies = listOwnCopies(view, replica, lastNodeId).filter(mayHoldLocalData);
   const isReachable = (copy: Volume): boolean =>
-    !isLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
+    !isNodeLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
   const nodeId = copies.find(isReachable)?.nodeId ?? (location.kind === "node" ? location.nodeId : undefined);
-  if (nodeId === undefined || isLost(view, nodeId)) return copies;
+  if (nodeId === undefined || isNodeLost(view, nodeId)) return copies;
   const subject = `the data of service ${Name} is on node ${getNodeName(view, nodeId)}`;
   if (view.node(nodeId)?.status.state !== "ready")
-    throw fail(`${subject}, which is not marked as down yet: retry later`);
-  throw fail(`${subject}, which is available: to replace the data, run "skein backup restore ${Name}"`);
+    throw createRestoreError(`${subject}, which is not marked as down yet: retry later`);
+  throw createRestoreError(`${subject}, which is available: to replace the data, run "skein backup restore ${Name}"`);
 }
 
 /**
@@ -174,12 +180,12 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
  */
 function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
-    const other = findUsers(view, nodeId, [name]).find(
+    const other = findTasksUsingVolumes(view, nodeId, [name]).find(
       (task) => isLive(task) && (task.serviceId !== replica.service.id || task.slot !== replica.slot),
     );
     if (other === undefined) continue;
     const fix = `stop that service first with "skein service stop ${other.serviceName}"`;
-    throw fail(`volume ${name} is also used by task ${other.serviceName}.${other.slot}: ${fix}`);
+    throw createRestoreError(`volume ${name} is also used by task ${other.serviceName}.${other.slot}: ${fix}`);
   }
 }
 
@@ -190,20 +196,23 @@ function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, j
 export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
   const { kind, nodeId } = input;
   if (isMoveActive(input.service.move))
-    throw fail(`service ${input.service.spec.Name} is being moved: wait for the move to finish, or cancel it`);
+    throw createRestoreError(
+      `service ${input.service.spec.Name} is being moved: wait for the move to finish, or cancel it`,
+    );
   const lostCopies = kind === "recover" ? findLostCopies(view, input) : [];
   const dataNodeId = kind === "recover" ? undefined : findRestoreNode(view, input);
   if (dataNodeId !== undefined && dataNodeId !== nodeId)
-    throw fail(
+    throw createRestoreError(
       `the data of service ${input.service.spec.Name} has moved to ${getNodeName(view, dataNodeId)}: try again`,
     );
   const node = view.node(nodeId);
   const obstacle = node === undefined ? "it was removed" : dataNodeId ? undefined : findNodeObstacle(view, input, node);
-  if (obstacle !== undefined) throw fail(`node ${getNodeName(view, nodeId)} cannot receive the data: ${obstacle}`);
+  if (obstacle !== undefined)
+    throw createRestoreError(`node ${getNodeName(view, nodeId)} cannot receive the data: ${obstacle}`);
   requireExclusiveVolumes(view, input, nodeId, job);
   return lostCopies;
 }
 
-function fail(reason: string): SkeinError {
+function createRestoreError(reason: string): SkeinError {
   return new SkeinError("PRECONDITION", { reason });
 }

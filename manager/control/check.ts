@@ -27,14 +27,19 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
  * managers are ignored. Always false if the spec changed earlier in this planning cycle, because the caller cannot have
  * seen that change.
  */
-export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
+export function isVersionCurrent(
+  draft: Draft,
+  table: TableName,
+  { id, meta }: Rows[TableName],
+  version: number,
+): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
   return specIndex !== 0 && version >= specIndex && version <= meta.version;
 }
 
-/** Throws OUT_OF_SEQUENCE unless `isInSequence`. */
-export function requireInSequence(draft: Draft, table: TableName, row: Rows[TableName], version: number): void {
-  if (!isInSequence(draft, table, row, version)) throw new SkeinError("OUT_OF_SEQUENCE", {});
+/** Throws OUT_OF_SEQUENCE unless `isVersionCurrent`. */
+export function requireCurrentVersion(draft: Draft, table: TableName, row: Rows[TableName], version: number): void {
+  if (!isVersionCurrent(draft, table, row, version)) throw new SkeinError("OUT_OF_SEQUENCE", {});
 }
 
 /** Returns the cluster object. It always exists, except while the cluster's very first command is running. */
@@ -83,7 +88,7 @@ export function precondition(reason: string): SkeinError<"PRECONDITION"> {
 }
 
 /** An error for a feature that Skein does not have yet (status 501). */
-export function notImplemented(reason: string): SkeinError<"NOT_IMPLEMENTED"> {
+export function notImplementedError(reason: string): SkeinError<"NOT_IMPLEMENTED"> {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }
 

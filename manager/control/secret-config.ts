@@ -5,7 +5,7 @@ import { getIngressSecretNames } from "../../model/http/ingress.ts";
 import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey, referenceKey } from "../store/index.ts";
-import { done, requireInSequence, requireRow } from "./check.ts";
+import { done, requireCurrentVersion, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { isSameStackObject } from "./service/stack.ts";
 
@@ -45,7 +45,7 @@ export function updateSecretOrConfig(
   command: { readonly id: string; readonly version: number; readonly spec: SecretOrConfigSpec },
 ): CommandResult {
   const row = requireRow(draft, kind, command.id);
-  if (!isSameStackObject(row.spec, command.spec)) requireInSequence(draft, kind, row, command.version);
+  if (!isSameStackObject(row.spec, command.spec)) requireCurrentVersion(draft, kind, row, command.version);
   const { Data = row.spec.Data, Templating = row.spec.Templating, ...requested } = command.spec;
   if (requested.Name !== row.spec.Name || !isSameContent(row.spec, { ...requested, Data, Templating }))
     throw invalid("only updates to Labels are allowed");
@@ -53,10 +53,12 @@ export function updateSecretOrConfig(
   return done;
 }
 
-type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined };
+type SecretOrConfigContent = {
+  readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined;
+};
 
-function isSameContent(existing: Content, requested: Content): boolean {
-  const serializeContent = ({ Driver, Templating, Data }: Content): string =>
+function isSameContent(existing: SecretOrConfigContent, requested: SecretOrConfigContent): boolean {
+  const serializeContent = ({ Driver, Templating, Data }: SecretOrConfigContent): string =>
     JSON.stringify([Driver, Templating, Data]);
   return serializeContent(existing) === serializeContent(requested);
 }

@@ -6,7 +6,7 @@ import { getMode, type Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { dynamicPorts } from "../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../store/draft.ts";
-import { jsonBytes, textBytes } from "../store/entry-size.ts";
+import { countJsonBytes, countTextBytes } from "../store/entry-size.ts";
 import { getNetworks, portKey } from "../store/index.ts";
 import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
@@ -19,14 +19,14 @@ import { precondition } from "./check.ts";
 export function enforceSizeLimits(draft: Draft, command: Command): void {
   if (!checkedCommands.has(command.kind) || (command.kind === "updateService" && command.rollback)) return;
   if ("registryAuth" in command) {
-    const bytes = textBytes(command.registryAuth);
+    const bytes = countTextBytes(command.registryAuth);
     if (bytes > limits.specBytesMax) throw tooLargeError("X-Registry-Auth", bytes, limits.specBytesMax);
   }
   for (const { table, id, row } of draft.changes()) {
     if (row === undefined) continue;
     if (table === "service") enforceServiceLimits(draft, row, draft.before(table, id));
     if (table !== "network" && table !== "node" && table !== "cluster") continue;
-    const [bytes, stored] = [jsonBytes(row.spec), jsonBytes(draft.before(table, id)?.spec)];
+    const [bytes, stored] = [countJsonBytes(row.spec), countJsonBytes(draft.before(table, id)?.spec)];
     if (newlyExceedsLimit(limits.specBytesMax, bytes, stored))
       throw tooLargeError(
         `${table === "cluster" ? "swarm" : table} spec`,
@@ -57,7 +57,7 @@ const serviceLimits: readonly ServiceLimit[] = [
     subject: "service spec",
     maxBytes: limits.serviceSpecBytesMax,
     fix: "move large values into configs",
-    measure: jsonBytes,
+    measure: countJsonBytes,
   },
   {
     subject: "total size of the service's secrets and configs",
@@ -69,7 +69,8 @@ const serviceLimits: readonly ServiceLimit[] = [
     subject: "total size of the service's networks",
     maxBytes: limits.serviceNetworkBytesMax,
     fix: "use fewer networks, or networks with fewer labels",
-    measure: (spec, draft) => sum(getNetworks({ spec }).map(({ Target }) => jsonBytes(draft.get("network", Target)))),
+    measure: (spec, draft) =>
+      sum(getNetworks({ spec }).map(({ Target }) => countJsonBytes(draft.get("network", Target)))),
   },
   {
     subject: "total size of the ports and network attachments of the service's tasks",
@@ -115,7 +116,7 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
  */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);
-  const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(getNetworks({ spec }));
+  const bytes = countJsonBytes(spec.EndpointSpec?.Ports) + countJsonBytes(getNetworks({ spec }));
   if (mode.kind === "replicated") return bytes * (parseAutoscale(spec)?.max ?? mode.replicas);
   return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
 }
@@ -129,15 +130,15 @@ function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | 
     );
     if (needed <= before.length) continue;
     const [named, own] = [new Set(ports.map(portKey)), new Set(stored?.endpoint.ports.map(portKey))];
-    let free = 0;
-    for (let port: number = dynamicPorts.first; port <= dynamicPorts.last && free < needed; port += 1) {
+    let freePortCount = 0;
+    for (let port: number = dynamicPorts.first; port <= dynamicPorts.last && freePortCount < needed; port += 1) {
       const key = `${protocol}/${port}`;
-      if (!named.has(key) && (own.has(key) || !isPortTaken(draft, key))) free += 1;
+      if (!named.has(key) && (own.has(key) || !isPortTaken(draft, key))) freePortCount += 1;
     }
-    if (free >= needed) continue;
+    if (freePortCount >= needed) continue;
     const range = `${dynamicPorts.first}-${dynamicPorts.last}`;
     throw precondition(
-      `EndpointSpec.Ports: not enough free ${protocol} ports in ${range} (${needed} needed, ${free} free): set PublishedPort`,
+      `EndpointSpec.Ports: not enough free ${protocol} ports in ${range} (${needed} needed, ${freePortCount} free): set PublishedPort`,
     );
   }
 }

@@ -7,7 +7,7 @@ import { listImageReferences } from "../../model/image/references.ts";
 import { hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import { isImageCacheOn } from "../../model/registry/cache.ts";
 
-export interface Garbage {
+export interface ImageGarbage {
   /**
    * The images that lose at least one owner. Each image lists only its remaining owners. An image without owners must
    * be deleted.
@@ -20,7 +20,7 @@ export interface Garbage {
  * Finds the stacks that own an image but no longer need it for any tag, service, revision or task. Also finds layers
  * that are left over from abandoned pushes.
  */
-export function findGarbage(view: View, now: Instant): Garbage {
+export function findGarbage(view: View, now: Instant): ImageGarbage {
   const uploadIds = [...view.layerUploads()]
     .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
     .map(({ id }) => id);

@@ -16,7 +16,7 @@ export interface PlacementInputs {
  * The maximum number of available nodes to which one image is assigned. If the source nodes are faulty, every copy
  * fails and another node is chosen. Without this limit, the image would eventually be assigned to all nodes.
  */
-const availableTargetsMax = 2 * targetImageCopyCount;
+const maxAvailableTargets = 2 * targetImageCopyCount;
 
 /** Yields an updated record for each image whose `targets`, `holders`, `seeds` or `failures` must change. */
 export function* planPlacements(view: View, inputs: PlacementInputs): Generator<StoredImage> {
@@ -67,7 +67,7 @@ class PlacementPlanner {
     const active = oldTargets.filter(this.#isAvailable).length;
     const hasSource = available.length > 0 || seeds.some(this.#isAvailable);
     const missing = hasSource
-      ? Math.min(targetImageCopyCount - (active - failures.length), availableTargetsMax - active)
+      ? Math.min(targetImageCopyCount - (active - failures.length), maxAvailableTargets - active)
       : 0;
     return {
       ...rest,

@@ -15,12 +15,12 @@ import {
  * The maximum length of an error message. Errors are stored in the image's record, and the whole record is rewritten
  * whenever the image changes.
  */
-const errorLengthMax = 500;
-const copiesMax = 100_000;
+const maxErrorLength = 500;
+const maxReportedCopies = 100_000;
 
 const error: Field<string> = {
   ...text,
-  read: (value, path) => sanitizeText((text.read(value, path) ?? "").slice(0, errorLengthMax)),
+  read: (value, path) => sanitizeText((text.read(value, path) ?? "").slice(0, maxErrorLength)),
 };
 
 const copy = objectSchema<ImageCopy>(
@@ -29,7 +29,7 @@ const copy = objectSchema<ImageCopy>(
 );
 
 const report = objectSchema<ImageStoreReport>(
-  { version: boundedString(200), images: list(copy, copiesMax) },
+  { version: boundedString(200), images: list(copy, maxReportedCopies) },
   { defaults: { version: "", images: [] } },
 );
 

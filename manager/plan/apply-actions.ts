@@ -217,8 +217,8 @@ function rollBack(
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
   const target = keepCurrentReplicas(previousSpec, service);
-  const failed = { ...service, updateStatus: paused };
-  const { number: revision, failure = { cause: message } } = getCurrentRevision(failed);
+  const failedService = { ...service, updateStatus: paused };
+  const { number: revision, failure = { cause: message } } = getCurrentRevision(failedService);
   const obstacle = findRollbackObstacle(draft, target, service);
   if (obstacle !== undefined) {
     const suffix = `; failed to roll back: ${obstacle}`;
@@ -229,7 +229,7 @@ function rollBack(
   }
   draft.put("service", {
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
-    ...getRevisionsAfterRollback(failed, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...getRevisionsAfterRollback(failedService, { spec: target, specVersion: previousSpecVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
     automaticRollback: {
       ...failure,

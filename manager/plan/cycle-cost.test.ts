@@ -8,7 +8,7 @@ import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts"
 import { Assigner } from "../assign/assigner.ts";
 import { createDraft } from "../store/draft.ts";
 import type { IndexName } from "../store/index.ts";
-import { BaseView, type IsHidden } from "../store/reads.ts";
+import { BaseView, type HiddenRowPredicate } from "../store/reads.ts";
 import type { AppliedChange, State } from "../store/state.ts";
 import { PlanCache } from "./index/plan-cache.ts";
 import { plan } from "./plan.ts";
@@ -53,7 +53,7 @@ class CountingView extends BaseView {
     table: Name,
     index: IndexName<Name>,
     key: string,
-    isHidden: IsHidden<Name> = () => false,
+    isHidden: HiddenRowPredicate<Name> = () => false,
   ): boolean {
     CountingView.rows += 1;
     return this.#state.has(table, index, key, (row) => {

@@ -37,7 +37,7 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
       ? clearOvercommitted(task)
       : isKept
         ? task
-        : markCrowdedOrStop(draft, task, cycle.now);
+        : markOvercommittedOrStop(draft, task, cycle.now);
     if (next === task) continue;
     if (!cycle.budget.spend(task)) return cycle.now;
     draft.put("task", next);
@@ -61,7 +61,7 @@ function tryReserve(task: Task, capacity: NodeCapacity, keptDemands: Map<TaskId,
   return true;
 }
 
-function markCrowdedOrStop(draft: Draft, task: Task, now: Instant): Task {
+function markOvercommittedOrStop(draft: Draft, task: Task, now: Instant): Task {
   const spec = draft.service(task.serviceId)?.spec;
   const canKeepRunning =
     spec !== undefined &&

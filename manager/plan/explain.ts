@@ -18,7 +18,7 @@ import { staysDuringDrain } from "../volume/move-checks.ts";
 import { resolveAffinityRules } from "./index/affinity-rules.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
-import { describeVolumeNode, getSlotsAwaitingVolumeNode, volumeWaitReasons } from "./place/volume-affinity.ts";
+import { describeVolumeNode, getSlotsAwaitingVolumeNode, getVolumeWaitReasons } from "./place/volume-affinity.ts";
 import { getQuarantineReason } from "./quarantine/quarantine.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
 
@@ -86,7 +86,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const waitingSlotsByNode = getSlotsAwaitingVolumeNode(service, view);
-  const unlocatedVolumeReasons = volumeWaitReasons(service, view);
+  const unlocatedVolumeReasons = getVolumeWaitReasons(service, view);
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);

@@ -243,7 +243,7 @@ function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: rea
   }
 }
 
-interface Scope {
+interface PlanScope {
   readonly services: readonly ServiceId[];
   readonly nodes: readonly NodeId[];
   readonly isAll: boolean;
@@ -258,7 +258,7 @@ function getScope(
   dirty: DirtySet,
   due: ReturnType<PlanCache["dueTimes"]["due"]>,
   clusterIndex: ClusterIndex,
-): Scope {
+): PlanScope {
   const changes = draft.changes();
   if (dirty === "everything" || changes.some((change) => affectsAllServices(draft, change))) return getFullScope(draft);
   const services = new Set<ServiceId>(dirty.services);
@@ -295,7 +295,7 @@ function affectsAllServices(draft: Draft, change: Change): boolean {
   return JSON.stringify(change.row?.spec) !== JSON.stringify(before?.spec);
 }
 
-function getFullScope(draft: Draft): Scope {
+function getFullScope(draft: Draft): PlanScope {
   return {
     services: [...draft.services()].map(({ id }) => id).sort(),
     nodes: [...draft.nodes()].map(({ id }) => id).sort(),

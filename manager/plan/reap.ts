@@ -113,11 +113,11 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
   return [...Map.groupBy(stoppedTasks, getTaskSlot)].flatMap(([slot, history]) => {
     const excessTasks = history.sort(byAge).slice(0, Math.max(0, history.length - limit));
-    const required = findRequiredTask(service, history);
+    const requiredTask = findRequiredTask(service, history);
     // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
     // already run.
     const last = filledSlots.has(slot) ? undefined : history.at(-1);
-    return excessTasks.filter((task) => task !== required && task !== last && task.id !== releaseTaskId);
+    return excessTasks.filter((task) => task !== requiredTask && task !== last && task.id !== releaseTaskId);
   });
 }
 

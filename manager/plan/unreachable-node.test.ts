@@ -6,7 +6,7 @@ import { findUnmetRequirements, getNetworkRequirements } from "../../model/netwo
 import type { NodeDescription } from "../../model/node/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { peerItem } from "../assign/shared-items.ts";
+import { buildPeerItem } from "../assign/shared-items.ts";
 import { joinCommand, TestLeader } from "./scenario/leader.ts";
 
 const nodeId = asId<"node">("w1");
@@ -76,7 +76,7 @@ test("places a pending task as soon as its node can reach a manager again", () =
 test("sends a node's NAT source addresses to its peers", () => {
   const world = withWorker();
   report(world, { localAddress: "172.31.0.5" }, behindRouter);
-  expect(peerItem(assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
+  expect(buildPeerItem(assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
     "172.31.0.5",
     behindRouter,
   ]);

@@ -35,7 +35,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 export class RowEncoder {
   readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
   readonly #shared: Uint8Array[] = [];
-  readonly #parts = new Map<TaskSpec, Part>();
+  readonly #parts = new Map<TaskSpec, SharedTaskPart>();
   readonly #positionsByText = new Map<string, number>();
   #bytes = 0;
 
@@ -63,23 +63,23 @@ export class RowEncoder {
    * Returns the fields that the task shares with other tasks. If these fields have already been added to the Raft
    * entry, the result includes their position.
    */
-  #getPart({ spec, serviceLabels }: Task): Part {
+  #getPart({ spec, serviceLabels }: Task): SharedTaskPart {
     const cached = this.#parts.get(spec);
     if (cached?.position !== undefined && cached.labels === serviceLabels) return cached;
     const text = JSON.stringify({ spec, serviceLabels } satisfies SharedTaskFields);
-    const part: Part = { text, labels: serviceLabels, position: this.#positionsByText.get(text) };
+    const part: SharedTaskPart = { text, labels: serviceLabels, position: this.#positionsByText.get(text) };
     this.#parts.set(spec, part);
     return part;
   }
 
-  #addSharedPart(part: Part): number {
+  #addSharedPart(part: SharedTaskPart): number {
     part.position = this.#shared.push(encoder.encode(part.text));
     this.#positionsByText.set(part.text, part.position);
     return part.position;
   }
 }
 
-interface Part {
+interface SharedTaskPart {
   readonly text: string;
   readonly labels?: Task["serviceLabels"];
   /**
@@ -89,7 +89,7 @@ interface Part {
   position: number | undefined;
 }
 
-const emptyPart: Part = { text: "", position: 0 };
+const emptyPart: SharedTaskPart = { text: "", position: 0 };
 
 /**
  * Returns the row as JSON. For a task, the spec and service labels are omitted, because they are encoded separately.

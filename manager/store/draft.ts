@@ -1,7 +1,7 @@
 import type { Meta } from "../../model/cluster/meta.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import { type IndexName, tableNames } from "./index.ts";
-import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
+import { BaseView, emptyTables, type HiddenRowPredicate, type IndexedView } from "./reads.ts";
 
 /**
  * A transaction. It holds uncommitted writes on top of a view of the cluster state. The writes are not visible outside
@@ -163,7 +163,7 @@ class OverlayDraft extends BaseView implements Draft {
     table: Name,
     index: IndexName<Name>,
     key: string,
-    isHidden?: IsHidden<Name>,
+    isHidden?: HiddenRowPredicate<Name>,
   ): boolean {
     const written = this.#written[table];
     if (written.has(index, key, isHidden)) return true;

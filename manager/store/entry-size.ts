@@ -2,7 +2,7 @@ import type { Change } from "../../model/cluster/view.ts";
 import type { Task } from "../../model/task/task.ts";
 
 /** The task fields that determine the size of its row. A task that has not been created yet has no status. */
-export type SizedTask = Pick<Task, "spec" | "ports"> & {
+export type TaskSizeFields = Pick<Task, "spec" | "ports"> & {
   readonly [Field in "serviceLabels" | "status" | "restart" | "genericResources"]?: Task[Field] | undefined;
 };
 
@@ -15,7 +15,7 @@ export class EntrySize {
    * A Raft entry stores each combination of spec and service labels only once, no matter how many tasks share that
    * combination.
    */
-  readonly #shared = new Map<Task["spec"], SizedTask["serviceLabels"]>();
+  readonly #shared = new Map<Task["spec"], TaskSizeFields["serviceLabels"]>();
 
   get bytes(): number {
     return this.#bytes;
@@ -24,20 +24,22 @@ export class EntrySize {
   add(change: Change): void {
     if (change.row === undefined) this.#bytes += dropBytes;
     else if (change.table === "task") this.addTask(change.row);
-    else this.addBytes(jsonBytes(change.row));
+    else this.addBytes(countJsonBytes(change.row));
   }
 
   /** Tolerates missing fields in rows written by older versions. */
-  addTask({ spec, serviceLabels, ports = [], status, restart, genericResources = [] }: SizedTask): void {
+  addTask({ spec, serviceLabels, ports = [], status, restart, genericResources = [] }: TaskSizeFields): void {
     if (!this.#shared.has(spec) || this.#shared.get(spec) !== serviceLabels) {
       this.#shared.set(spec, serviceLabels);
-      this.#bytes += jsonBytes(spec) + jsonBytes(serviceLabels);
+      this.#bytes += countJsonBytes(spec) + countJsonBytes(serviceLabels);
     }
-    this.#bytes += taskBytes + textBytes(status?.message) + textBytes(status?.error) + textBytes(restart?.error);
+    this.#bytes +=
+      taskBytes + countTextBytes(status?.message) + countTextBytes(status?.error) + countTextBytes(restart?.error);
     this.#bytes += (genericResources.length + (status?.hostPorts?.length ?? 0)) * itemBytes;
-    for (const { Name } of ports) this.#bytes += itemBytes + textBytes(Name);
+    for (const { Name } of ports) this.#bytes += itemBytes + countTextBytes(Name);
     // Each task's row has its own copy of the aliases and driver options.
-    if (spec?.Networks !== undefined) this.#bytes += spec.Networks.length * attachmentBytes + jsonBytes(spec.Networks);
+    if (spec?.Networks !== undefined)
+      this.#bytes += spec.Networks.length * attachmentBytes + countJsonBytes(spec.Networks);
   }
 
   addBytes(bytes: number): void {
@@ -48,14 +50,14 @@ export class EntrySize {
 const sizeCache = new WeakMap<object, number>();
 
 /** Returns the JSON size of an immutable value in bytes. The result is cached per object. */
-export function jsonBytes(value: object | undefined): number {
+export function countJsonBytes(value: object | undefined): number {
   if (typeof value !== "object" || value === null) return 0;
   const bytes = sizeCache.get(value) ?? Buffer.byteLength(JSON.stringify(value));
   sizeCache.set(value, bytes);
   return bytes;
 }
 
-export function textBytes(text: string | undefined): number {
+export function countTextBytes(text: string | undefined): number {
   return typeof text === "string" ? Buffer.byteLength(text) : 0;
 }
 

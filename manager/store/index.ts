@@ -14,7 +14,7 @@ import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
-import type { Keys } from "./table.ts";
+import type { IndexKeyGetter } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */
 export const indexes = {
@@ -93,7 +93,7 @@ export const indexes = {
   grant: { credential: (grant) => grant.credential.digest },
   audit: {},
   keyedChange: {},
-} as const satisfies { readonly [Table in TableName]: Readonly<Record<string, Keys<Rows[Table]>>> };
+} as const satisfies { readonly [Table in TableName]: Readonly<Record<string, IndexKeyGetter<Rows[Table]>>> };
 
 /** All tables that this version supports. */
 export const tableNames = Object.keys(indexes) as readonly TableName[]; // The cast is safe because `indexes` has exactly one key per table.
@@ -157,7 +157,7 @@ function getTraits(
  * Builds an index from the task template, and ignores errors. An older version may have stored an invalid spec, and
  * such a spec must not prevent a Raft entry from being applied.
  */
-function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
+function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): IndexKeyGetter<Service> {
   return (service) => {
     try {
       if (service.removedAt !== undefined) return undefined;
@@ -168,7 +168,7 @@ function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined):
   };
 }
 
-function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): Keys<Service> {
+function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): IndexKeyGetter<Service> {
   return ({ removedAt, spec }) => {
     const { routes } = getServiceSettings(spec);
     return removedAt === undefined && routes.length > 0 ? [...new Set(keysOf(routes))] : undefined;

@@ -66,16 +66,16 @@ const proxyPortKeys: readonly string[] = Object.values(proxyPorts).map((port) =>
  */
 function reserveProxyPorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   const isRouted = getServiceSettings(spec).routes.length > 0;
-  const isOwn = ({ id }: Service): boolean => id === own?.id;
+  const isOwnService = ({ id }: Service): boolean => id === own?.id;
   const port = spec.EndpointSpec?.Ports?.find((candidate) => proxyPortKeys.includes(portKey(candidate)));
-  if (port !== undefined && (isRouted || view.has("service", "trait", "routed", isOwn))) {
+  if (port !== undefined && (isRouted || view.has("service", "trait", "routed", isOwnService))) {
     throw invalid(
       `port '${port.PublishedPort}' is reserved for HTTP routes (skein.http.* labels): use a route instead, publish a different port, or remove all routes`,
     );
   }
   if (!isRouted || getRoutes(own).length > 0) return;
   for (const number of Object.values(proxyPorts)) {
-    const other = view.find("service", "port", `tcp/${number}`).find((service) => !isOwn(service));
+    const other = view.find("service", "port", `tcp/${number}`).find((service) => !isOwnService(service));
     if (other === undefined) continue;
     throw invalid(
       `HTTP routes (skein.http.* labels) need port '${number}', which is already in use by service '${other.spec.Name}' (${other.id}): stop publishing that port first`,
@@ -100,11 +100,12 @@ function rejectClusterPort(
   nodes: readonly Node[],
   cluster: Cluster | undefined,
 ): void {
-  const isOwn =
+  const isClusterPort =
     Protocol === "tcp"
       ? nodes.some(({ manager }) => manager?.address.endsWith(`:${PublishedPort}`))
       : Protocol === "udp" && getTunnelPorts(cluster).includes(PublishedPort);
-  if (isOwn) throw invalid(`port '${PublishedPort}' is reserved for cluster communication: publish a different port`);
+  if (isClusterPort)
+    throw invalid(`port '${PublishedPort}' is reserved for cluster communication: publish a different port`);
 }
 
 /**

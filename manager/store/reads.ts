@@ -29,12 +29,17 @@ export interface IndexedView extends View {
   /** Returns a copy of the rows under `key`, so callers may write while they iterate. */
   find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][];
   /** Whether the index has a row under `key`, ignoring rows for which `isHidden` returns true. */
-  has<Name extends TableName>(table: Name, index: IndexName<Name>, key: string, isHidden?: IsHidden<Name>): boolean;
+  has<Name extends TableName>(
+    table: Name,
+    index: IndexName<Name>,
+    key: string,
+    isHidden?: HiddenRowPredicate<Name>,
+  ): boolean;
   tasksOfService(id: ServiceId): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];
 }
 
-export type IsHidden<Name extends TableName> = (row: Rows[Name]) => boolean;
+export type HiddenRowPredicate<Name extends TableName> = (row: Rows[Name]) => boolean;
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };
 
@@ -75,7 +80,7 @@ export abstract class BaseView implements IndexedView {
     table: Name,
     index: IndexName<Name>,
     key: string,
-    isHidden?: IsHidden<Name>,
+    isHidden?: HiddenRowPredicate<Name>,
   ): boolean;
 
   cluster(): Cluster | undefined {

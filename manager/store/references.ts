@@ -20,13 +20,16 @@ export function resolveSpec(view: IndexedView, spec: ServiceSpec, service: Servi
     ...spec,
     TaskTemplate: {
       ...TaskTemplate,
-      ...(TaskTemplate.Networks === undefined ? {} : { Networks: resolve(view, TaskTemplate.Networks) }),
+      ...(TaskTemplate.Networks === undefined ? {} : { Networks: resolveNetworks(view, TaskTemplate.Networks) }),
     },
-    ...(Networks === undefined ? {} : { Networks: resolve(view, Networks) }),
+    ...(Networks === undefined ? {} : { Networks: resolveNetworks(view, Networks) }),
   };
 }
 
-function resolve(view: IndexedView, networks: readonly NetworkAttachmentConfig[]): readonly NetworkAttachmentConfig[] {
+function resolveNetworks(
+  view: IndexedView,
+  networks: readonly NetworkAttachmentConfig[],
+): readonly NetworkAttachmentConfig[] {
   return networks.map((network) => ({ ...network, Target: resolveNetwork(view, network.Target).id }));
 }
 

@@ -25,7 +25,7 @@ export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: S
   for (const claim of listNewClaims(spec, own)) requireOwnHost(view, claim, { spec, own });
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
     const { kind, name, label, use } = reference;
-    const row = findReferenced(view, reference);
+    const row = findReferencedSecretOrConfig(view, reference);
     if (row === undefined) throw invalid(`label ${label}: ${kind} not found: ${name}; create the ${kind} first`);
     const problem = findContentProblem(use, row.spec);
     if (problem !== undefined) throw invalid(`label ${label}: ${kind} ${name} ${problem}`);
@@ -50,8 +50,8 @@ export function findBlockingConflict(
   spec: ServiceSpec,
   own: Service | undefined,
 ): string | undefined {
-  const held = new Set(listExistingClaims(spec, own).map(({ host, path }) => host + path));
-  const claims = listNewClaims(spec, own).filter(({ host, path }) => !held.has(host + path));
+  const existingClaimKeys = new Set(listExistingClaims(spec, own).map(({ host, path }) => host + path));
+  const claims = listNewClaims(spec, own).filter(({ host, path }) => !existingClaimKeys.has(host + path));
   return listClaimConflicts(view, claims, own)[0];
 }
 
@@ -68,12 +68,14 @@ function listClaimConflicts(
         claimsByService.get(other) ?? Map.groupBy(listHostClaims(getRoutes(other)), ({ host }) => host);
       claimsByService.set(other, claimsByHost);
       const holder = `service ${other.spec.Name}`;
-      return (claimsByHost.get(claim.host) ?? []).flatMap((held) => findClaimConflict(claim, held, holder) ?? []);
+      return (claimsByHost.get(claim.host) ?? []).flatMap(
+        (heldClaim) => findClaimConflict(claim, heldClaim, holder) ?? [],
+      );
     }),
   );
 }
 
-export function findReferenced(
+export function findReferencedSecretOrConfig(
   view: IndexedView,
   { kind, name }: Pick<RouteReference, "kind" | "name">,
 ): Secret | Config | undefined {
@@ -96,8 +98,8 @@ export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
  */
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
-  const held = new Set(listExistingClaims(spec, own).map(getKey));
-  return listHostClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
+  const existingClaimKeys = new Set(listExistingClaims(spec, own).map(getKey));
+  return listHostClaims(getServiceSettings(spec).routes).filter((claim) => !existingClaimKeys.has(getKey(claim)));
 }
 
 /**

@@ -80,7 +80,7 @@ export class SnapshotDecoder {
   }
 }
 
-interface Field {
+interface FieldHeader {
   readonly tag: number;
   readonly start: number;
   /** The offset at which the field ends. It may lie beyond the bytes that have arrived so far. */
@@ -88,7 +88,7 @@ interface Field {
 }
 
 /** Returns undefined if the field's tag and length are incomplete. */
-function readFieldHeader(bytes: Uint8Array, at: number): Field | undefined {
+function readFieldHeader(bytes: Uint8Array, at: number): FieldHeader | undefined {
   const tag = bytes[at];
   if (tag === undefined) return undefined;
   if (tag !== changeTag && tag !== sharedTag) throw new Error(`the snapshot contains the unknown field tag ${tag}`);

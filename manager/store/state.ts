@@ -3,7 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { Meta } from "../../model/cluster/meta.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import type { IndexName } from "./index.ts";
-import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
+import { BaseView, emptyTables, type HiddenRowPredicate, type IndexedView } from "./reads.ts";
 import { Table } from "./table.ts";
 
 /** The committed cluster state. */
@@ -106,7 +106,7 @@ class CommittedState extends BaseView implements State {
     table: Name,
     index: IndexName<Name>,
     key: string,
-    isHidden?: IsHidden<Name>,
+    isHidden?: HiddenRowPredicate<Name>,
   ): boolean {
     return this.tables[table].has(index, key, isHidden);
   }

@@ -1,5 +1,5 @@
 /** Returns a row's index keys: none, one or several. */
-export type Keys<Row> = (row: Row) => string | readonly string[] | undefined;
+export type IndexKeyGetter<Row> = (row: Row) => string | readonly string[] | undefined;
 
 /**
  * Holds the latest version of a row. Indexes point to this cell rather than to the row, so the indexes need no change
@@ -17,7 +17,7 @@ type IndexEntries<Row> = Map<string, Cell<Row> | Set<Cell<Row>>>;
 
 interface Index<Row> {
   readonly name: string;
-  readonly keys: Keys<Row>;
+  readonly keys: IndexKeyGetter<Row>;
   readonly found: IndexEntries<Row>;
 }
 
@@ -27,11 +27,11 @@ export type IndexingMode = "always" | "lazy";
 /** Stores rows by ID, with secondary indexes. */
 export class Table<Row extends { readonly id: string }> {
   readonly #cells = new Map<string, Cell<Row>>();
-  readonly #definitions: Readonly<Record<string, Keys<Row>>>;
+  readonly #definitions: Readonly<Record<string, IndexKeyGetter<Row>>>;
   /** The indexes that have been built so far. A table has only a few indexes, and every write updates all of them. */
   readonly #indexes: Index<Row>[] = [];
 
-  constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: IndexingMode) {
+  constructor(definitions: Readonly<Record<string, IndexKeyGetter<Row>>>, indexed: IndexingMode) {
     this.#definitions = definitions;
     if (indexed === "always") for (const name of Object.keys(definitions)) this.#getIndex(name);
   }
@@ -113,7 +113,7 @@ export class Table<Row extends { readonly id: string }> {
   }
 }
 
-function toKeyList(keys: ReturnType<Keys<never>>): readonly string[] {
+function toKeyList(keys: ReturnType<IndexKeyGetter<never>>): readonly string[] {
   if (keys === undefined) return noKeys;
   return typeof keys === "string" ? [keys] : keys;
 }

@@ -147,13 +147,13 @@ export class VolumeLocator {
   /** Locates volumes that only this slot mounts. The task needs a node that has all of them. */
   #locateExclusiveVolumes(volumes: readonly MountedVolume[]): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
-    const complete = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
+    const completeCopySets = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
       (onNode) => onNode.length === volumes.length,
     );
-    const allowedCopySets = complete.filter((onNode) =>
+    const allowedCopySets = completeCopySets.filter((onNode) =>
       onNode.every(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)),
     );
-    const candidates = allowedCopySets.length > 0 ? allowedCopySets : complete;
+    const candidates = allowedCopySets.length > 0 ? allowedCopySets : completeCopySets;
     const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
     const [first, second] = chosen.length > 0 ? chosen : candidates;
     if (first === undefined) {

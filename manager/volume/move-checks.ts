@@ -99,7 +99,7 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
     const copy = view.volume(volumeId(node.id, name));
     if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
-    const other = findMountingTasks(view, copy).find((task) => !isOfSlot(task, service, plan.slot));
+    const other = findMountingTasks(view, copy).find((task) => !belongsToSlot(task, service, plan.slot));
     if (other === undefined) continue;
     // Name the other service only if it is in the same stack, because the caller may not have access to other stacks.
     const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];
@@ -177,6 +177,6 @@ export function hasSlotStopped(view: View, service: Service, slot: number): bool
   return getSlotTasks(view, service, slot).every((task) => isTerminal(task) || (!isAssigned(task) && !isLive(task)));
 }
 
-function isOfSlot(task: Task, service: Service, slot: number): boolean {
+function belongsToSlot(task: Task, service: Service, slot: number): boolean {
   return task.serviceId === service.id && task.slot === slot;
 }

@@ -8,7 +8,7 @@ import { limits, times } from "../../base/limit.ts";
 import type { NodeBackend } from "../../manager/api/backend.ts";
 import type { Caller, Grant } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { rejectBrowserRequests, requireLocalName } from "./browser-guard.ts";
+import { rejectBrowserRequests, requireLocalHostHeader } from "./browser-guard.ts";
 import { verifyClientCertificate } from "./client-certificate.ts";
 import { type Credential, extractBearerToken, findGrant, getPeerCertificate, isSameCredential } from "./credential.ts";
 
@@ -87,8 +87,8 @@ export class ApiAuthenticator {
         this.#authenticateByGrant(socket, clientCertificate.credential)
       );
     }
-    if ("encrypted" in socket) throw unauthenticated("a client certificate or bearer token is required");
-    requireLocalName(request);
+    if ("encrypted" in socket) throw unauthenticatedError("a client certificate or bearer token is required");
+    requireLocalHostHeader(request);
     return { name: "localhost", role: "admin" };
   }
 
@@ -120,10 +120,10 @@ export class ApiAuthenticator {
     const rows = await this.#readCurrentState();
     const grant = findGrant(credential, rows.grants());
     if (grant === undefined)
-      throw unauthenticated(`the ${describeCredential(credential)} is invalid or has been revoked`);
+      throw unauthenticatedError(`the ${describeCredential(credential)} is invalid or has been revoked`);
     const { id, name, role, stacks, privileged, expiresAt } = grant;
     if (this.#isExpired(grant)) {
-      throw unauthenticated(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
+      throw unauthenticatedError(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
     }
     const openConnectionCount = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
     if (openConnectionCount >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
@@ -208,7 +208,7 @@ function describeCredential({ kind }: Credential): string {
   return kind === "key" ? "certificate" : "token";
 }
 
-function unauthenticated(reason: string): SkeinError {
+function unauthenticatedError(reason: string): SkeinError {
   const hint = "ask a swarm administrator to run `skein access grant`";
   return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${hint}` });
 }

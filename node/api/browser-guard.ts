@@ -16,7 +16,7 @@ export function rejectBrowserRequests({ headers }: IncomingMessage): void {
  * Throws FORBIDDEN unless the Host header is a local name. This prevents DNS rebinding, where an attacker's domain
  * resolves to 127.0.0.1 and the browser treats this API as part of that site.
  */
-export function requireLocalName({ headers: { host = "" } }: IncomingMessage): void {
+export function requireLocalHostHeader({ headers: { host = "" } }: IncomingMessage): void {
   const name = host
     .replace(/:\d*$/, "")
     .replace(/^\[(.*)\]$/, "$1")

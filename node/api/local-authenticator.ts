@@ -75,11 +75,11 @@ export function getPeerName(
   const users = read("/etc/passwd")
     .split("\n")
     .map((line) => line.split(":"));
-  const userName = (id: string): string => users.find(([, , entryId]) => entryId === id)?.[0] ?? `uid ${id}`;
+  const getUserName = (id: string): string => users.find(([, , entryId]) => entryId === id)?.[0] ?? `uid ${id}`;
   // If a user ran the client with sudo, the login UID identifies that user.
   const login = uid === 0 ? readPeerFile("loginuid").trim() : "";
   const isSudo = login !== "" && login !== "0" && login !== unsetLoginUid;
-  return isSudo ? `${userName("0")} (${userName(login)})` : userName(String(uid));
+  return isSudo ? `${getUserName("0")} (${getUserName(login)})` : getUserName(String(uid));
 }
 
 const unsetLoginUid = "4294967295";

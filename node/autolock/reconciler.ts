@@ -19,7 +19,7 @@ export interface AutolockTarget {
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
 }
 
-type Rows = Pick<Store, "state" | "onCommit">;
+type WatchableStore = Pick<Store, "state" | "onCommit">;
 
 const retryMs = 1_000;
 const pollMs = 50;
@@ -30,7 +30,7 @@ export class Autolock {
   readonly #log: Logger;
   readonly #stopSignal: AbortSignal;
   readonly #job = new CoalescedJob(() => this.#reconcile());
-  #store: Rows | undefined;
+  #store: WatchableStore | undefined;
   #unsubscribe: () => void = () => undefined;
 
   constructor(member: AutolockTarget, log: Logger, stopSignal: AbortSignal) {
@@ -40,7 +40,7 @@ export class Autolock {
   }
 
   /** Subscribes to changes in the local manager's copy of the cluster state. */
-  follow(store: Rows): void {
+  follow(store: WatchableStore): void {
     this.#unsubscribe();
     this.#store = store;
     this.#unsubscribe = store.onCommit((changes) => {

@@ -132,7 +132,7 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
       if (!(error instanceof SkeinError) || error.code !== "UNAUTHENTICATED") throw error;
     }
   }
-  const issued = await reissueExpired(trust.credentials, callSettings);
+  const issued = await reissueExpiredCertificate(trust.credentials, callSettings);
   const channel = createManagerCredentials(issued);
   // Ignore a failure to rotate the key. The reissued certificate is valid, and the next scheduled renewal will rotate
   // the key.
@@ -154,7 +154,7 @@ async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedId
  * Replaces a certificate that can no longer be used for TLS. The node proves its identity by signing the request with
  * the old key.
  */
-async function reissueExpired(
+async function reissueExpiredCertificate(
   { certificate, key, root }: Credentials,
   callSettings: Omit<LeaderCallSettings, "credentials">,
 ): Promise<IssuedIdentity> {

@@ -187,8 +187,8 @@ export class CertificateManager {
     const { signOwnCertificate } = await import("./self-signing.ts");
     const subject = { nodeId, clusterId, role };
     const previous = { key, validity: getValidity(certificate) };
-    const signed = await signOwnCertificate(subject, cluster, this.#options, previous);
-    await this.install({ ...signed, ...subject, managers: [] });
+    const signedCertificate = await signOwnCertificate(subject, cluster, this.#options, previous);
+    await this.install({ ...signedCertificate, ...subject, managers: [] });
     log.warn("the manager's certificate was no longer valid; signed a replacement locally");
   }
 }

@@ -45,52 +45,60 @@ const commands = {
   },
 } as const satisfies Record<string, Requirement & { readonly versionCommand: string }>;
 
-const links = {
-  veth: requireLink("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
-  bridges: requireLink("bridges", "CONFIG_BRIDGE", "lack2 type bridge"),
-  vxlan: requireLink("VXLAN", "CONFIG_VXLAN", "lack3 type vxlan id 1 dstport 4789 local 127.0.0.1"),
-  policyRouting: requireKernelOption("policy routing", "CONFIG_IP_MULTIPLE_TABLES", "ip rule add fwmark 1 lookup 1"),
+const linkRequirements = {
+  veth: createLinkRequirement("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
+  bridges: createLinkRequirement("bridges", "CONFIG_BRIDGE", "lack2 type bridge"),
+  vxlan: createLinkRequirement("VXLAN", "CONFIG_VXLAN", "lack3 type vxlan id 1 dstport 4789 local 127.0.0.1"),
+  policyRouting: createKernelRequirement(
+    "policy routing",
+    "CONFIG_IP_MULTIPLE_TABLES",
+    "ip rule add fwmark 1 lookup 1",
+  ),
 } as const;
 
 const filterOutputHook = "type filter hook output priority 0;";
 const natOutputHook = "type nat hook output priority 0;";
-const rules = {
-  tables: requireRule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", filterOutputHook),
-  nat: requireRule("nftables NAT", "CONFIG_NFT_NAT", `${natOutputHook} dnat to 192.0.2.1;`),
-  tracking: requireRule(
+const nftRequirements = {
+  tables: createNftRequirement("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", filterOutputHook),
+  nat: createNftRequirement("nftables NAT", "CONFIG_NFT_NAT", `${natOutputHook} dnat to 192.0.2.1;`),
+  tracking: createNftRequirement(
     "connection tracking",
     "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT",
     `${filterOutputHook} ct mark 1 accept;`,
   ),
-  routes: requireRule(
+  routes: createNftRequirement(
     "nftables route lookups",
     "CONFIG_NFT_FIB_IPV4",
     `${filterOutputHook} fib daddr type local accept;`,
   ),
-  chance: requireRule(
+  chance: createNftRequirement(
     "nftables load balancing",
     "CONFIG_NFT_NUMGEN",
     `${filterOutputHook} numgen random mod 2 0 accept;`,
   ),
-  shares: requireRule(
+  shares: createNftRequirement(
     "nftables sticky load balancing",
     "CONFIG_NFT_HASH",
     `${filterOutputHook} jhash ip saddr mod 2 0 accept;`,
   ),
-  refusals: requireRule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${filterOutputHook} reject;`),
-  ranges: requireRule(
+  refusals: createNftRequirement(
+    "the nftables reject statement",
+    "CONFIG_NFT_REJECT_IPV4",
+    `${filterOutputHook} reject;`,
+  ),
+  ranges: createNftRequirement(
     "nftables sets with concatenated ranges",
     "CONFIG_NF_TABLES on Linux 5.10 or newer",
     `${filterOutputHook} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
   ),
-  earlyRefusals: requireRule(
+  earlyRefusals: createNftRequirement(
     "the reject statement in the prerouting hook",
     "CONFIG_NFT_REJECT on Linux 5.10 or newer",
     "type filter hook prerouting priority 0; reject;",
   ),
 } as const;
 
-const requirements: Readonly<Record<string, Requirement>> = { ...commands, ...links, ...rules };
+const requirements: Readonly<Record<string, Requirement>> = { ...commands, ...linkRequirements, ...nftRequirements };
 const tab = "\t";
 
 /**
@@ -100,12 +108,12 @@ const tab = "\t";
 export const probeScript = [
   "lacks=",
   `try() { lack=$1; shift; said=$("$@" 2>&1 >/dev/null) || { lacks=1; echo "$lack${tab}"$said; }; }`,
-  ...Object.entries({ ...commands, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
+  ...Object.entries({ ...commands, ...linkRequirements }).map(([name, { probe }]) => `try ${name} ${probe}`),
   // First test all nftables rules in one call. If that call fails, test each rule separately.
-  `nft '${Object.values(rules)
+  `nft '${Object.values(nftRequirements)
     .map(({ table }) => table)
     .join("; ")}' 2>/dev/null || {`,
-  ...Object.entries(rules).map(([name, { probe }]) => `  try ${name} ${probe}`),
+  ...Object.entries(nftRequirements).map(([name, { probe }]) => `  try ${name} ${probe}`),
   "}",
   '[ -z "$lacks" ] || {',
   `  echo "kernel${tab}Linux $(uname -r)"`,
@@ -120,11 +128,13 @@ export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
   const lines = output.split("\n").map((line) => line.split(tab, 2));
   const results = new Map(lines.map(([name = "", text = ""]) => [name, text]));
   // A syntax error means that nft is too old, regardless of what the kernel supports.
-  const isNftOutdated = Object.keys(rules).some((name) => results.get(name)?.includes("syntax error") === true);
+  const isNftOutdated = Object.keys(nftRequirements).some(
+    (name) => results.get(name)?.includes("syntax error") === true,
+  );
   const unmetRequirementNames = new Set([...results.keys(), ...(isNftOutdated ? ["nft"] : [])]);
   const untestedRequirements = new Set([
-    ...(unmetRequirementNames.has("ip") ? Object.keys(links) : []),
-    ...(unmetRequirementNames.has("nft") ? Object.keys(rules) : []),
+    ...(unmetRequirementNames.has("ip") ? Object.keys(linkRequirements) : []),
+    ...(unmetRequirementNames.has("nft") ? Object.keys(nftRequirements) : []),
   ]);
   return Object.entries(requirements)
     .filter(([name]) => unmetRequirementNames.has(name) && !untestedRequirements.has(name))
@@ -134,16 +144,16 @@ export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
     });
 }
 
-function requireLink(description: string, option: string, linkArguments: string): Requirement {
-  return requireKernelOption(description, option, `ip link add ${linkArguments}`);
+function createLinkRequirement(description: string, option: string, linkArguments: string): Requirement {
+  return createKernelRequirement(description, option, `ip link add ${linkArguments}`);
 }
 
-function requireRule(description: string, option: string, chain: string): Requirement & { table: string } {
+function createNftRequirement(description: string, option: string, chain: string): Requirement & { table: string } {
   const table = `table ip lack { chain lack { ${chain} }; }; delete table ip lack`;
-  return { ...requireKernelOption(description, option, `nft '${table}'`), table };
+  return { ...createKernelRequirement(description, option, `nft '${table}'`), table };
 }
 
-function requireKernelOption(description: string, option: string, probe: string): Requirement {
+function createKernelRequirement(description: string, option: string, probe: string): Requirement {
   const hint = `boot a kernel with ${option}, or install its missing modules; if the kernel was just upgraded, reboot the host`;
   return { probe, description: `${description} in the kernel`, hint, isFatal: true };
 }

@@ -8,8 +8,8 @@ import {
   applyRoleEvent,
   type CurrentRole,
   chooseTransition,
-  initialRoleState,
-  nextRoleAction,
+  createInitialRoleState,
+  getNextRoleAction,
   type RoleEvent,
   type RoleState,
 } from "../role/state-machine.ts";
@@ -43,7 +43,7 @@ export class RoleReconciler {
 
   constructor(role: Role, options: RoleReconcilerOptions) {
     this.#options = options;
-    this.#state = initialRoleState(role);
+    this.#state = createInitialRoleState(role);
   }
 
   /** Applies an event to the role state machine without starting a role change. */
@@ -68,8 +68,8 @@ export class RoleReconciler {
     await this.#loop;
   }
 
-  #nextAction(): ReturnType<typeof nextRoleAction> {
-    return nextRoleAction(this.#state, this.#options.currentRole());
+  #nextAction(): ReturnType<typeof getNextRoleAction> {
+    return getNextRoleAction(this.#state, this.#options.currentRole());
   }
 
   /** Retries indefinitely, because a failure (such as loss of quorum) may be temporary. */

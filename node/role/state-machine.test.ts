@@ -4,8 +4,8 @@ import {
   applyRoleEvent,
   type CurrentRole,
   chooseTransition,
-  initialRoleState,
-  nextRoleAction,
+  createInitialRoleState,
+  getNextRoleAction,
   type RoleEvent,
   type RoleState,
 } from "./state-machine.ts";
@@ -21,76 +21,76 @@ const removed: RoleEvent = { kind: "removedFromRaft" };
 const stopped: RoleEvent = { kind: "managerStopped" };
 
 function replay(role: Role, ...events: readonly RoleEvent[]): RoleState {
-  return events.reduce(applyRoleEvent, initialRoleState(role));
+  return events.reduce(applyRoleEvent, createInitialRoleState(role));
 }
 
 describe("at startup", () => {
   test("takes no action when a worker node starts", () => {
-    expect(nextRoleAction(replay("worker"), worker)).toBe("none");
+    expect(getNextRoleAction(replay("worker"), worker)).toBe("none");
   });
 
   test("keeps requesting Raft membership for a manager until the leader confirms the membership", () => {
-    expect(nextRoleAction(replay("manager"), manager)).toBe("joinRaft");
-    expect(nextRoleAction(replay("manager", joined), manager)).toBe("none");
+    expect(getNextRoleAction(replay("manager"), manager)).toBe("joinRaft");
+    expect(getNextRoleAction(replay("manager", joined), manager)).toBe("none");
   });
 });
 
 describe("promotion", () => {
   test("promotes a worker by requesting a certificate, starting the manager and joining Raft", () => {
-    expect(nextRoleAction(replay("worker", assigned("manager")), worker)).toBe("requestCertificate");
+    expect(getNextRoleAction(replay("worker", assigned("manager")), worker)).toBe("requestCertificate");
     const state = replay("worker", assigned("manager"), requested, issued("manager"));
     expect(chooseTransition(state, worker, "manager")).toBe("promote");
-    expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
+    expect(getNextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
   });
 
   test("abandons the promotion when the leader issues a worker certificate", () => {
     const state = replay("worker", assigned("manager"), requested, issued("worker"));
     expect(chooseTransition(state, worker, "worker")).toBe("none");
-    expect(nextRoleAction(state, worker)).toBe("none");
+    expect(getNextRoleAction(state, worker)).toBe("none");
   });
 
   test("requests another certificate when the node is promoted again during a request", () => {
     const state = replay("worker", assigned("manager"), requested, assigned("manager"), issued("worker"));
-    expect(nextRoleAction(state, worker)).toBe("requestCertificate");
+    expect(getNextRoleAction(state, worker)).toBe("requestCertificate");
   });
 
   test("retries the promotion when the manager fails to start", () => {
     const halfway: CurrentRole = { role: "manager", isManagerRunning: false };
     const state = replay("worker", assigned("manager"), requested, issued("manager"), stopped);
-    expect(nextRoleAction(state, halfway)).toBe("requestCertificate");
+    expect(getNextRoleAction(state, halfway)).toBe("requestCertificate");
     expect(chooseTransition(state, halfway, "manager")).toBe("promote");
   });
 });
 
 describe("demotion", () => {
   test("demotes a manager by requesting a certificate and then stopping the manager component", () => {
-    expect(nextRoleAction(replay("manager", joined, assigned("worker")), manager)).toBe("requestCertificate");
+    expect(getNextRoleAction(replay("manager", joined, assigned("worker")), manager)).toBe("requestCertificate");
     const state = replay("manager", joined, assigned("worker"), requested, issued("worker"));
     expect(chooseTransition(state, manager, "worker")).toBe("demote");
-    expect(nextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
+    expect(getNextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
   });
 
   test("keeps the manager running when the leader issues a manager certificate", () => {
     const state = replay("manager", joined, assigned("worker"), requested, issued("manager"));
     expect(chooseTransition(state, manager, "manager")).toBe("none");
-    expect(nextRoleAction(state, manager)).toBe("none");
+    expect(getNextRoleAction(state, manager)).toBe("none");
   });
 });
 
 describe("after a removal from Raft", () => {
   test("requests a certificate after removal from Raft, even though the desired role is unchanged", () => {
-    expect(nextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
+    expect(getNextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
   });
 
   test("rejoins Raft when the node still has the manager role", () => {
     const state = replay("manager", joined, removed, requested, issued("manager"));
     expect(chooseTransition(state, manager, "manager")).toBe("promote");
-    expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
+    expect(getNextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
   });
 
   test("demotes the node when the leader issues a worker certificate", () => {
     const state = replay("manager", joined, removed, requested, issued("worker"));
     expect(chooseTransition(state, manager, "worker")).toBe("demote");
-    expect(nextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
+    expect(getNextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
   });
 });

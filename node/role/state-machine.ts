@@ -30,7 +30,7 @@ export type RoleEvent =
  * A restarted manager is initially treated as not having joined Raft, because its log may be outdated. Only the leader
  * can confirm that the manager is still a member.
  */
-export function initialRoleState(role: Role): RoleState {
+export function createInitialRoleState(role: Role): RoleState {
   return { desired: role, assignedSinceRequest: undefined, isRemoved: false, hasJoined: false };
 }
 
@@ -55,7 +55,7 @@ export function applyRoleEvent(state: RoleState, event: RoleEvent): RoleState {
 }
 
 /** Every role change starts with a certificate request, because the role in the issued certificate is authoritative. */
-export function nextRoleAction(state: RoleState, current: CurrentRole): "none" | "joinRaft" | "requestCertificate" {
+export function getNextRoleAction(state: RoleState, current: CurrentRole): "none" | "joinRaft" | "requestCertificate" {
   if (!componentsMatchRole(state, current) || state.desired !== current.role) return "requestCertificate";
   return current.role === "manager" && !state.hasJoined ? "joinRaft" : "none";
 }

@@ -7,11 +7,12 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
   const outro =
     "The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. " +
     "Use `--force` to suppress this message.";
-  if (manager === undefined) return unavailable(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
+  if (manager === undefined)
+    return unavailableError(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
   if (!manager.hasLeader) {
     const noLeaderMessage =
       "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
-    return unavailable(`${intro}${noLeaderMessage}${outro}`);
+    return unavailableError(`${intro}${noLeaderMessage}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
   // Read the disk status from the stored nodes, because a Raft follower cannot see that another manager's disk is full.
@@ -22,12 +23,14 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
   const reachable = voters.filter(
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !hasFullDisk(member.id)),
   ).length;
-  return unavailable(formatLeaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
+  return unavailableError(formatLeaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
 }
 
 /** Returns Docker's error for a locked manager that leaves without `--force`. */
 export function createLockedLeaveError(): SkeinError {
-  return unavailable("Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
+  return unavailableError(
+    "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.",
+  );
 }
 
 interface ManagerCounts {
@@ -45,6 +48,6 @@ function formatLeaveWarning(intro: string, outro: string, { reachable, unreachab
   return `${intro}${remainingManagersText}Without a Raft quorum your swarm will be inaccessible. ${outro}`;
 }
 
-function unavailable(reason: string): SkeinError {
+function unavailableError(reason: string): SkeinError {
   return new SkeinError("UNAVAILABLE", { reason });
 }

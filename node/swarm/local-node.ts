@@ -70,7 +70,7 @@ export class SwarmNode implements NodeBackend {
   #isResumed = false;
   readonly #settled: Promise<void>;
   /** Resolves when no unlock attempt is in progress. */
-  #unlocking: Promise<void> = Promise.resolve();
+  #pendingUnlock: Promise<void> = Promise.resolve();
 
   readonly #commitListeners = new Set<CommitListener>();
 
@@ -243,7 +243,7 @@ export class SwarmNode implements NodeBackend {
 
   async leave(force: boolean, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
-    await this.#unlocking;
+    await this.#pendingUnlock;
     const membership = this.#membership;
     if (membership.kind === "outside") throw new SkeinError("NOT_IN_SWARM", {});
     if (membership.kind === "changing") {
@@ -282,8 +282,8 @@ export class SwarmNode implements NodeBackend {
   async unlock(unlockKey: string, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
     // Run unlock attempts one at a time, so that a client cannot test many keys against the other managers in parallel.
-    const done = this.#unlocking.then(() => this.#unlock(unlockKey, signal));
-    this.#unlocking = done.catch(() => undefined);
+    const done = this.#pendingUnlock.then(() => this.#unlock(unlockKey, signal));
+    this.#pendingUnlock = done.catch(() => undefined);
     await done;
   }
 

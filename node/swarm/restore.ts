@@ -3,11 +3,11 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { RestoreRequest } from "../../manager/api/backend.ts";
 import {
   findPredecessor,
-  followsTags,
   isManager,
   listScheduledJobs,
   usesAcme,
   usesBackups,
+  usesTagFollowing,
 } from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
 import { Store } from "../../manager/io/store.ts";
@@ -133,7 +133,7 @@ function buildResult(
     SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
     ...(usesAcme(backup) && { SuspendedOrders: true }),
     ...(usesBackups(backup) && { SuspendedBackups: true }),
-    ...(followsTags(backup) && { SuspendedFollow: true }),
+    ...(usesTagFollowing(backup) && { SuspendedFollow: true }),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({

@@ -14,7 +14,7 @@ import {
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
-import { isLost } from "../../backup/replica.ts";
+import { isNodeLost } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { buildResponse } from "../convert/meta.ts";
@@ -153,7 +153,7 @@ const stepMessages: Readonly<Record<RunStep, string>> = {
 
 function toRunSummary(view: View, run: BackupRun): RunSummary {
   const { step, nodeId, waitingFor } = run;
-  const isStuck = step === "install" && nodeId !== undefined && isLost(view, nodeId);
+  const isStuck = step === "install" && nodeId !== undefined && isNodeLost(view, nodeId);
   return buildResponse<RunSummary>({
     ID: run.id,
     Kind: run.kind,

@@ -9,7 +9,7 @@ import type { Network } from "../../../model/network/network.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
-import { isOfOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
+import { belongsToOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import { asArray, asString, getField } from "../json.ts";
 import { getSwarmId } from "../network/lookup.ts";
 
@@ -56,7 +56,7 @@ export class VisibleObjects {
     if (service !== undefined) return isVisible(this.caller, "service", service);
     // The service has been removed, so use the container's labels to determine the stack. This case occurs for the last
     // events of a container.
-    return isOfOwnStack(this.caller, labels);
+    return belongsToOwnStack(this.caller, labels);
   }
 
   hasNetwork(network: unknown): boolean {

@@ -25,7 +25,7 @@ import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import { coversStack } from "./images.ts";
 import { listNetworkPrivileges, listServicePrivileges, listTaskPrivileges } from "./privileges.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
-import { isOfOwnStack, VisibleView } from "./visible-view.ts";
+import { belongsToOwnStack, VisibleView } from "./visible-view.ts";
 
 /**
  * Throws FORBIDDEN if the caller may not make this change. The error names the missing permission. `all` is the
@@ -84,7 +84,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "removeNetwork": {
       const network = rows.visible.network(command.id);
       if (network !== undefined && network.kind !== "predefined") requireOverlay(caller, network.spec);
-      if (!isOfOwnStack(caller, network?.spec.Labels ?? {}))
+      if (!belongsToOwnStack(caller, network?.spec.Labels ?? {}))
         throw permissionError(
           caller,
           `permission to remove network ${network?.spec.Name ?? command.id}, which is not in the granted stacks`,
@@ -154,9 +154,9 @@ function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpe
   const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
   const templates = new Set([getServingService(service).spec.TaskTemplate, ...tasks.map((task) => task.spec)]);
   for (const TaskTemplate of templates) {
-    const running = { ...spec, TaskTemplate };
-    const before = { ...running, Labels: omit(spec.Labels, backupCommandLabels) };
-    authorizeSpecContents(caller, running, { ...rows, before });
+    const runningSpec = { ...spec, TaskTemplate };
+    const before = { ...runningSpec, Labels: omit(spec.Labels, backupCommandLabels) };
+    authorizeSpecContents(caller, runningSpec, { ...rows, before });
   }
 }
 
@@ -268,7 +268,7 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
     !setsLabel(before, spec, commandLabels) &&
     isSame(getContainerInputs(before, all), getContainerInputs(spec, all)) &&
     (parseFollowInterval(spec.Labels) === undefined || parseFollowInterval(before.Labels) !== undefined);
-  if (!isUnchanged) requireVisible(spec, visible);
+  if (!isUnchanged) requireVisibleReferences(spec, visible);
   const mountedSecretNames = isUnchanged
     ? []
     : (spec.TaskTemplate.ContainerSpec.Secrets ?? []).map(({ SecretName }) => SecretName);
@@ -279,7 +279,7 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   if (privilege !== undefined)
     throw permissionError(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
   const isLimited = caller.stacks !== undefined && caller.privileged !== true;
-  if (isLimited && !isUnchanged) requireOwnContainers(caller, spec, rows);
+  if (isLimited && !isUnchanged) rejectOtherStackResources(caller, spec, rows);
 }
 
 /**
@@ -314,8 +314,8 @@ function rejectIngressSecrets(caller: Caller, names: readonly string[], all: Vie
  * them.
  */
 function getContainerInputs({ Labels, TaskTemplate, Networks }: ServiceSpec, all: View): object {
-  const isRead = mayReadLabels(TaskTemplate.ContainerSpec, all);
-  return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isRead && { Labels }) };
+  const canReadLabels = mayReadLabels(TaskTemplate.ContainerSpec, all);
+  return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(canReadLabels && { Labels }) };
 }
 
 function mayReadLabels(container: ContainerSpec, all: View): boolean {
@@ -335,12 +335,16 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
 function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, visible }: ClusterViews): void {
   const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
   for (const { names } of [...needs, ...prefers]) {
-    const written = names.at(-1) ?? "";
-    const resolved = names.find((name) => all.serviceByName(name) !== undefined);
-    if (resolved === undefined ? !mayBeOfOtherStack(caller, written) : visible.serviceByName(resolved) !== undefined)
+    const requestedName = names.at(-1) ?? "";
+    const resolvedName = names.find((name) => all.serviceByName(name) !== undefined);
+    if (
+      resolvedName === undefined
+        ? !mayBelongToOtherStack(caller, requestedName)
+        : visible.serviceByName(resolvedName) !== undefined
+    )
       continue;
     const fix = `specify a service of this stack, such as ${spec.Labels[stackLabel]}_NAME`;
-    throw permissionError(caller, `permission to place tasks relative to service ${written}: ${fix}`);
+    throw permissionError(caller, `permission to place tasks relative to service ${requestedName}: ${fix}`);
   }
 }
 
@@ -348,7 +352,7 @@ function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, vis
  * Whether the name has the form STACK_SERVICE, where STACK is another stack. Such a name is denied even if the service
  * does not exist, so that the error does not reveal which services exist.
  */
-function mayBeOfOtherStack(caller: Caller, name: string): boolean {
+function mayBelongToOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && findStackByPrefix(caller, name) === undefined;
 }
 
@@ -362,7 +366,7 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
   // Some names are always allowed. One is the service's short name from the compose file, which `stack deploy` adds as
   // an alias. The current aliases and hostname of an existing service are allowed too.
-  const expected = new Set([
+  const allowedAliases = new Set([
     spec.Name.slice(stack.length + 1),
     ...getAttachments(before).flatMap(({ Aliases = [] }) => Aliases),
     previousHostname,
@@ -371,20 +375,20 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
     const isShared = network?.spec.Labels[stackLabel] === undefined;
     const isDenied = (alias: string): boolean => {
-      if (isShared && !expected.has(alias) && mayBeOfOtherStack(caller, alias)) return true;
+      if (isShared && !allowedAliases.has(alias) && mayBelongToOtherStack(caller, alias)) return true;
       const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
-      return other !== undefined && (isShared || hasOtherStacks(network?.id, { all, visible }));
+      return other !== undefined && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
     };
     if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
       const fix = `use a hostname that begins with "${stack}_", and use only templates such as {{.Task.Slot}}`;
       const name = spec.TaskTemplate.ContainerSpec.Hostname;
       throw permissionError(caller, `permission to use the DNS name ${name} on a network: ${fix}`);
     }
-    const denied = Aliases.find(isDenied);
-    if (denied === undefined) continue;
+    const deniedAlias = Aliases.find(isDenied);
+    if (deniedAlias === undefined) continue;
     throw permissionError(
       caller,
-      `permission to use the DNS name ${denied} on a network: use an alias that begins with "${stack}_"`,
+      `permission to use the DNS name ${deniedAlias} on a network: use an alias that begins with "${stack}_"`,
     );
   }
 }
@@ -400,7 +404,7 @@ function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
 }
 
 /** Whether an admin has attached a service of another stack to the network. */
-function hasOtherStacks(networkId: string | undefined, { all, visible }: ClusterViews): boolean {
+function isUsedByOtherStack(networkId: string | undefined, { all, visible }: ClusterViews): boolean {
   return [...all.services()].some(
     ({ id, spec }) =>
       visible.service(id) === undefined &&
@@ -409,7 +413,7 @@ function hasOtherStacks(networkId: string | undefined, { all, visible }: Cluster
 }
 
 /** Throws if the containers use another stack's volume, label or DNS name. */
-function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
+function rejectOtherStackResources(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
   const stack = spec.Labels[stackLabel] ?? "";
   const stacks = listStacks(rows.all);
   const { Labels = {}, Mounts = [] } = spec.TaskTemplate.ContainerSpec;
@@ -425,7 +429,7 @@ function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: SpecConte
 
 /** Throws if the labels name a stack that the caller may not use. Objects without a stack label are allowed. */
 function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): void {
-  if (labels[stackLabel] === undefined || isOfOwnStack(caller, labels)) return;
+  if (labels[stackLabel] === undefined || belongsToOwnStack(caller, labels)) return;
   throw permissionError(caller, `permission to label ${subject} for stack ${labels[stackLabel]}`);
 }
 
@@ -447,7 +451,7 @@ function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>)
  * Throws if the spec refers to objects that the caller cannot see. The errors are the same as for objects that do not
  * exist.
  */
-function requireVisible(spec: ServiceSpec, visible: View): void {
+function requireVisibleReferences(spec: ServiceSpec, visible: View): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   for (const { SecretID, SecretName } of Secrets) {
     if (visible.secret(asId<"secret">(SecretID)) === undefined) throw notFoundError("secret", SecretName);
@@ -480,13 +484,13 @@ function listAllPrivileges(caller: Caller, spec: ServiceSpec, all: View): readon
 
 /** Replaces network IDs in the spec with names. */
 function withNetworkNames(spec: ServiceSpec, all: View): ServiceSpec {
-  const named = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
+  const replaceIdsWithNames = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
     networks.map((network) => ({ ...network, Target: all.network(asId(network.Target))?.spec.Name ?? network.Target }));
   const { TaskTemplate, Networks } = spec;
   return {
     ...spec,
-    Networks: named(Networks),
-    TaskTemplate: { ...TaskTemplate, Networks: named(TaskTemplate.Networks) },
+    Networks: replaceIdsWithNames(Networks),
+    TaskTemplate: { ...TaskTemplate, Networks: replaceIdsWithNames(TaskTemplate.Networks) },
   };
 }
 

@@ -35,12 +35,15 @@ const redactedSecrets = new WeakMap<object, Secret | Config>();
  * Removes a secret's content, except for its first X.509 certificate, which is needed to read a route's expiry date.
  * The API never returns a secret's content.
  */
-export function withOnlyCertificate<Row extends Secret | Config>(row: Row): Row {
+export function redactAllButCertificate<Row extends Secret | Config>(row: Row): Row {
   const cachedRow = redactedSecrets.get(row);
   if (cachedRow !== undefined) return cachedRow as Row; // The cast is safe because each cached value has the same type as its key.
   const certificate = findLeafCertificate(row.spec.Data);
-  const empty = withoutContent(row);
-  const redacted = certificate === undefined ? empty : { ...empty, spec: { ...empty.spec, Data: btoa(certificate) } };
+  const rowWithoutContent = withoutContent(row);
+  const redacted =
+    certificate === undefined
+      ? rowWithoutContent
+      : { ...rowWithoutContent, spec: { ...rowWithoutContent.spec, Data: btoa(certificate) } };
   redactedSecrets.set(row, redacted);
   return redacted;
 }

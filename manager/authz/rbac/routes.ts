@@ -151,14 +151,14 @@ function getRequiredRole(route: Route | undefined): AccessRole {
 
 /** Throws FORBIDDEN unless the caller may call the route. The error names the missing role. */
 export function requireRole(caller: Caller, route: Route | undefined, request: Route): void {
-  requireAtLeast(getRequiredRole(route), caller, request);
+  requireMinimumRole(getRequiredRole(route), caller, request);
 }
 
 /** Like requireRole, but for routes that the engine serves. `path` has no version prefix or query. */
 export function requireEngineRole(caller: Caller, request: Route): void {
   if (caller.role === "admin") return;
   const route = `${request.method} ${decodeCanonicalPath(request.path)}`;
-  requireAtLeast(engineRoles.find(({ pattern }) => pattern.test(route))?.role ?? "admin", caller, request);
+  requireMinimumRole(engineRoles.find(({ pattern }) => pattern.test(route))?.role ?? "admin", caller, request);
 }
 
 /**
@@ -178,7 +178,7 @@ function decodeCanonicalPath(path: string): string {
   }
 }
 
-function requireAtLeast(required: AccessRole, caller: Caller, request: Route): void {
+function requireMinimumRole(required: AccessRole, caller: Caller, request: Route): void {
   if (hasRequiredRole(caller.role, required)) return;
   const reason = `${caller.name} has the role ${caller.role}: ${request.method} ${request.path} requires the ${required} role`;
   throw new PermissionDeniedError(reason);

@@ -18,12 +18,12 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { coversStack, toVisibleImage } from "./images.ts";
-import { toPublicCertificate, toPublicIngress, withOnlyCertificate } from "./redact-ingress.ts";
+import { redactAllButCertificate, toPublicCertificate, toPublicIngress } from "./redact-ingress.ts";
 import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
 import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
 
 /** Whether these permissions cover the stack in an object's labels. */
-export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
+export function belongsToOwnStack({ stacks }: Permissions, labels: Labels): boolean {
   return stacks === undefined || stacks.includes(labels[stackLabel] ?? "");
 }
 
@@ -32,24 +32,26 @@ export function isVisible<Table extends TableName>(permissions: Permissions, tab
   if (permissions.role === "admin") return true;
   switch (table) {
     case "task":
-      return isOfOwnStack(permissions, (row as Rows["task"]).serviceLabels);
+      return belongsToOwnStack(permissions, (row as Rows["task"]).serviceLabels);
     case "service":
-      return isOfOwnStack(permissions, (row as Rows["service"]).spec.Labels);
+      return belongsToOwnStack(permissions, (row as Rows["service"]).spec.Labels);
     case "secret":
     case "config":
-      return isOfOwnStack(permissions, { [stackLabel]: getOwner((row as Rows["secret" | "config"]).spec.Labels) });
+      return belongsToOwnStack(permissions, { [stackLabel]: getOwner((row as Rows["secret" | "config"]).spec.Labels) });
     case "network":
-      return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(permissions, (row as Rows["network"]).spec.Labels);
+      return (
+        isSharedNetwork(row as Rows["network"]) || belongsToOwnStack(permissions, (row as Rows["network"]).spec.Labels)
+      );
     case "volume":
-      return isOfOwnStack(permissions, { [stackLabel]: (row as Volume).stack ?? "" });
+      return belongsToOwnStack(permissions, { [stackLabel]: (row as Volume).stack ?? "" });
     case "image":
       return toVisibleImage(permissions, row as StoredImage) !== undefined;
     case "layerUpload":
       return coversStack(permissions, (row as LayerUpload).stack);
     case "backupRun":
-      return isOfOwnStack(permissions, { [stackLabel]: (row as Rows["backupRun"]).service?.stack ?? "" });
+      return belongsToOwnStack(permissions, { [stackLabel]: (row as Rows["backupRun"]).service?.stack ?? "" });
     case "backupSchedule":
-      return isOfOwnStack(permissions, { [stackLabel]: (row as Rows["backupSchedule"]).stack ?? "" });
+      return belongsToOwnStack(permissions, { [stackLabel]: (row as Rows["backupSchedule"]).stack ?? "" });
     case "backupTarget":
     case "grant":
     case "alert":
@@ -166,8 +168,10 @@ export class VisibleView implements View {
 
   #service(row: Service | undefined): Service | undefined {
     if (row === undefined || !isVisible(this.#permissions, "service", row)) return undefined;
-    const shown = this.#permissions.role === "view" ? redactService(row) : row;
-    return this.#permissions.stacks === undefined ? shown : withVisibleAuthors(this.#permissions, shown);
+    const visibleService = this.#permissions.role === "view" ? redactService(row) : row;
+    return this.#permissions.stacks === undefined
+      ? visibleService
+      : withVisibleAuthors(this.#permissions, visibleService);
   }
 
   #task(row: Task | undefined): Task | undefined {
@@ -206,7 +210,7 @@ export class VisibleView implements View {
     if (row === undefined || !isVisible(this.#permissions, table, row)) return undefined;
     return this.#permissions.role === "view"
       ? table === "secret"
-        ? withOnlyCertificate(row)
+        ? redactAllButCertificate(row)
         : withoutContent(row)
       : row;
   }
@@ -219,12 +223,12 @@ function toArray<Row>(row: Row | undefined): readonly Row[] {
 function withVisibleAuthors(permissions: Permissions, service: Service): Service {
   const { revision, revisions } = service;
   if (revision?.by === undefined && revisions === undefined) return service;
-  const shown = <Made extends { readonly by?: string | undefined }>(entry: Made): Made =>
+  const withVisibleAuthor = <Made extends { readonly by?: string | undefined }>(entry: Made): Made =>
     entry.by === undefined ? entry : { ...entry, by: getVisibleAuthor(permissions, entry.by) };
   return {
     ...service,
-    ...(revision && { revision: shown(revision) }),
-    ...(revisions && { revisions: revisions.map(shown) }),
+    ...(revision && { revision: withVisibleAuthor(revision) }),
+    ...(revisions && { revisions: revisions.map(withVisibleAuthor) }),
   };
 }
 

@@ -12,7 +12,7 @@ import { superviseStep } from "./supervise-step.ts";
  * The maximum sleep time. Timers use the monotonic clock, so the loop does not notice a jump of the wall clock until it
  * wakes up.
  */
-const sleepMsMax = 60_000;
+const maxSleepMs = 60_000;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
 
@@ -54,7 +54,7 @@ export class BackupLoop {
     this.#superviseSteps();
     clearTimeout(this.#timer);
     if (wakeAt !== never)
-      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - now(), 1), sleepMsMax));
+      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - now(), 1), maxSleepMs));
   }
 
   #superviseSteps(): void {

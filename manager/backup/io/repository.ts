@@ -35,7 +35,7 @@ export async function listSnapshots(
   return parseSnapshotList(reply);
 }
 
-const concurrentListingsMax = 16;
+const maxConcurrentListings = 16;
 
 /**
  * Limits how many restic processes API clients can run at the same time. The limit is needed because even a read-only
@@ -52,8 +52,8 @@ export class SnapshotLister {
   }
 
   async list(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]> {
-    if (this.#activeCount >= concurrentListingsMax)
-      throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(concurrentListingsMax) });
+    if (this.#activeCount >= maxConcurrentListings)
+      throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(maxConcurrentListings) });
     this.#activeCount += 1;
     // The restic process keeps running if the client disconnects, so it counts toward the limit until the node replies.
     const listing = listSnapshots(this.#manager, request, this.#shutdown).finally(() => {

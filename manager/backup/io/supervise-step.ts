@@ -24,7 +24,7 @@ const retryMs = 2_000;
  * If a node reports no backup support in this many consecutive polls, the leader assumes that the node does not support
  * backups. One poll is not enough, because a session lists no supported topics until the node's first message arrives.
  */
-const unsupportedPollsMax = 20;
+const maxUnsupportedPolls = 20;
 
 /**
  * Polls the node for the result of the backup run's current step, and submits that result. Polling continues if the
@@ -72,7 +72,7 @@ class StepPoller {
     // Only the node may fail the install step, because the leader cannot determine whether the volumes were left in a
     // usable state.
     const canFail = step !== "install";
-    if (this.#unsupportedPolls > unsupportedPollsMax && canFail)
+    if (this.#unsupportedPolls > maxUnsupportedPolls && canFail)
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
     if (!isSupported) return undefined;
     try {

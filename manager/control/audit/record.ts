@@ -154,12 +154,12 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];
   const successfulRows = rows.filter((row) => !isRejection(row));
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
-  let kept = 0;
+  let keptCount = 0;
   for (const { id, meta, changes } of successfulRows.toReversed()) {
     // Never delete audit records that were written in this planning cycle. They are still needed to determine the
     // author of each event.
-    if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
-    kept += changes.length;
+    if (keptCount >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
+    keptCount += changes.length;
   }
   if (rows.length - successfulRows.length > limits.auditedDenialsMax) trimRejections(draft, rows.filter(isRejection));
 }

@@ -4,10 +4,10 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { backupLabel, defaultRunTimeoutMs, getBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { hasStopped, isLost } from "../../backup/replica.ts";
+import { hasReplicaStopped, isNodeLost } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
-import { cancelledError, finishRun, listUnfinished } from "./runs.ts";
+import { cancelledError, finishRun, listUnfinishedRuns } from "./runs.ts";
 import { advanceSchedules } from "./schedules.ts";
 import {
   type AdvanceContext,
@@ -19,12 +19,12 @@ import {
   selectNode,
   startRun,
 } from "./start-run.ts";
-import { continueAfterStop, failOnError } from "./steps.ts";
+import { applyOrFailRun, continueAfterStop } from "./steps.ts";
 
 /**
  * How long a queued backup run waits for its node or task to become available, for example during a deploy or a reboot.
  */
-export const blockedMsMax = 10 * 60_000;
+export const maxBlockedMs = 10 * 60_000;
 
 /**
  * Advances backup schedules and runs as far as possible without input from the nodes. Returns the time at which this
@@ -33,33 +33,34 @@ export const blockedMsMax = 10 * 60_000;
 export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
   const wakeTimes = [advanceSchedules(draft, context)];
   // Process the active runs before the queued runs, because a run that ends may unblock a queued run.
-  for (const run of listUnfinished(draft)) {
+  for (const run of listUnfinishedRuns(draft)) {
     const { state, nodeId } = run;
     if (state !== "running" || nodeId === undefined) continue;
-    failOnError(draft, run, context, (nested) => wakeTimes.push(superviseRun(nested, { ...run, nodeId }, context)));
+    applyOrFailRun(draft, run, context, (nested) => wakeTimes.push(superviseRun(nested, { ...run, nodeId }, context)));
   }
-  for (const run of listUnfinished(draft)) {
+  for (const run of listUnfinishedRuns(draft)) {
     if (run.state === "queued")
-      failOnError(draft, run, context, (nested) => wakeTimes.push(tryStart(nested, run, context)));
+      applyOrFailRun(draft, run, context, (nested) => wakeTimes.push(tryStartRun(nested, run, context)));
   }
   return wakeTimes.reduce((earliest, time) => Math.min(earliest, time));
 }
 
-function tryStart(draft: Draft, run: BackupRun, context: AdvanceContext): Instant {
+function tryStartRun(draft: Draft, run: BackupRun, context: AdvanceContext): Instant {
   const { now, leaderId } = context;
   const error = findFatalError(draft, run);
   if (error !== undefined) return end(draft, run, now, error);
   const blockingRun = findBlockingRun(draft, run);
-  if (blockingRun !== undefined) return wait(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`);
+  if (blockingRun !== undefined)
+    return markRunWaiting(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`);
   const node = selectNode(draft, run, leaderId);
   if (typeof node === "string" && isNodeBusy(draft, run, node))
-    return wait(draft, run, "the node is busy with other backups");
+    return markRunWaiting(draft, run, "the node is busy with other backups");
   const startObstacle = typeof node === "string" ? startRun(draft, run, node, context) : node;
   if (startObstacle === undefined) return never;
   const blockedSince = Math.min(run.blockedSince ?? now, now);
-  if (now >= blockedSince + blockedMsMax) return end(draft, run, now, startObstacle.obstacle);
-  update(draft, { ...run, waitingFor: startObstacle.obstacle, blockedSince });
-  return blockedSince + blockedMsMax;
+  if (now >= blockedSince + maxBlockedMs) return end(draft, run, now, startObstacle.obstacle);
+  saveRunIfChanged(draft, { ...run, waitingFor: startObstacle.obstacle, blockedSince });
+  return blockedSince + maxBlockedMs;
 }
 
 function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): Instant {
@@ -68,11 +69,11 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   if (step === "install") return superviseInstall(draft, run, now);
   const error = findFatalError(draft, run);
   if (error !== undefined) return end(draft, run, now, error);
-  if (run.service === undefined && nodeId !== leaderId && (step === "store" || isLost(draft, nodeId))) {
+  if (run.service === undefined && nodeId !== leaderId && (step === "store" || isNodeLost(draft, nodeId))) {
     startRun(draft, run, leaderId, context);
     return never;
   }
-  if (isLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
+  if (isNodeLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
   const replica = findReplica(draft, run);
   const timeoutMs = (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
   // Fail the run if the clock was set back, because the run's deadlines would now be too far in the future.
@@ -82,7 +83,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
   const resumeAt = run.heldAt + getDowntimeLimit(replica, run);
   if (now >= resumeAt || !isStoppedByRun(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));
-  if (step === "stopping" && hasStopped(draft, replica, nodeId)) continueAfterStop(draft, run, replica);
+  if (step === "stopping" && hasReplicaStopped(draft, replica, nodeId)) continueAfterStop(draft, run, replica);
   return Math.min(resumeAt, startedAt + timeoutMs);
 }
 
@@ -93,7 +94,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
  */
 function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant {
   if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);
-  if (run.kind === "recover" && isLost(draft, run.nodeId))
+  if (run.kind === "recover" && isNodeLost(draft, run.nodeId))
     return end(draft, run, now, `node ${run.hostname} went down`);
   return never;
 }
@@ -109,11 +110,11 @@ function end(draft: Draft, run: BackupRun, now: Instant, error: string): Instant
   return never;
 }
 
-function wait(draft: Draft, run: BackupRun, waitingFor: string): Instant {
-  update(draft, { ...omit(run, ["blockedSince"]), waitingFor });
+function markRunWaiting(draft: Draft, run: BackupRun, waitingFor: string): Instant {
+  saveRunIfChanged(draft, { ...omit(run, ["blockedSince"]), waitingFor });
   return never;
 }
 
-function update(draft: Draft, run: BackupRun): void {
+function saveRunIfChanged(draft: Draft, run: BackupRun): void {
   if (!isSame(run, draft.get("backupRun", run.id))) draft.put("backupRun", run);
 }

@@ -6,8 +6,8 @@ import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../mod
 import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
-import type { Obstacle } from "../../backup/backup-job.ts";
-import { findUsers, isLost, listTasks, type Replica } from "../../backup/replica.ts";
+import type { BackupObstacle } from "../../backup/backup-job.ts";
+import { findTasksUsingVolumes, isNodeLost, listTasks, type Replica } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
 import { holdSlot } from "../service/hold.ts";
 import { switchVolumes } from "../volume-move/switch.ts";
@@ -33,7 +33,7 @@ export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): bool
  * Returns an obstacle if another operation, such as a volume move, has already stopped the task and is keeping it
  * stopped.
  */
-export function findConflictingHold({ service, slot }: Replica): Obstacle | undefined {
+export function findConflictingHold({ service, slot }: Replica): BackupObstacle | undefined {
   const hold = findSlotHold(service, slot);
   return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
 }
@@ -56,8 +56,8 @@ export function switchReplica(
   // with an empty volume, which is no longer necessary after the restore.
   for (const task of listTasks(draft, { service, slot }).filter(({ status }) => status.runningAt === undefined))
     draft.put("task", { ...task, status: omit(task.status, ["error", "blocked"]) });
-  for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
-    abandonTasks(draft, findUsers(draft, nodeId, names), now);
+  for (const nodeId of abandoned.filter((id) => isNodeLost(draft, id)))
+    abandonTasks(draft, findTasksUsingVolumes(draft, nodeId, names), now);
 }
 
 /**
@@ -78,7 +78,7 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
  */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
   const isReleaseOnLostNode = (task: Task): boolean =>
-    task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isLost(draft, task.nodeId);
+    task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isNodeLost(draft, task.nodeId);
   abandonTasks(draft, draft.tasksOfService(service.id).filter(isReleaseOnLostNode), now);
 }
 

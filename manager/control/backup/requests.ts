@@ -5,14 +5,14 @@ import { type BackupRun, getRunSubject, isRestoreOrRecovery, isUnfinished } from
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
-import { isLost } from "../../backup/replica.ts";
+import { isNodeLost } from "../../backup/replica.ts";
 import { checkDestination, planRestoreJob } from "../../backup/restore-plan.ts";
 import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { findConflictingHold } from "./hold.ts";
-import { cancelledError, findDuplicate, finishRun, listUnfinished, type NewRun, queueRun } from "./runs.ts";
+import { cancelledError, findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
 /*
@@ -71,13 +71,14 @@ export function restoreService(
   const kind = command.kind === "restoreService" ? "restore" : "recover";
   requireTarget(draft, target);
   selectRestoreSlot(draft, service, slot);
-  for (const other of listUnfinished(draft)) {
+  for (const other of listUnfinishedRuns(draft)) {
     if (other.service?.id !== id || other.slot !== slot || !isRestoreOrRecovery(other)) continue;
-    if (kind !== "recover" || other.nodeId === undefined || !isLost(draft, other.nodeId)) throw conflictError(other);
+    if (kind !== "recover" || other.nodeId === undefined || !isNodeLost(draft, other.nodeId))
+      throw conflictError(other);
     finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
   }
   const input = { kind, service: getServingService(requireRow(draft, "service", id)), slot, backup, nodeId } as const;
-  const hold = listUnfinished(draft).some((run) => run.service?.id === id) ? undefined : findConflictingHold(input);
+  const hold = listUnfinishedRuns(draft).some((run) => run.service?.id === id) ? undefined : findConflictingHold(input);
   if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
@@ -103,7 +104,7 @@ export function cancelRun(draft: Draft, id: string, { now }: Context): CommandRe
 
 function queueRuns(draft: Draft, runs: readonly NewRun[], context: Context): CommandResult {
   const ids = runs.map((run) => {
-    const duplicate = findDuplicate(draft, run);
+    const duplicate = findDuplicateRun(draft, run);
     if (duplicate !== undefined) throw conflictError(duplicate);
     return queueRun(draft, run, context).id;
   });

@@ -5,8 +5,8 @@ import { isRunning } from "../../../model/task/task.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { joinCommand } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { blockedMsMax } from "./advance.ts";
-import { historyPerReplicaMax } from "./runs.ts";
+import { maxBlockedMs } from "./advance.ts";
+import { maxHistoryRunsPerReplica } from "./runs.ts";
 import { dayMs, hourMs, minuteMs, Simulation, targetSettings } from "./test/simulation.ts";
 
 const daily = "skein.backup.schedule=@daily";
@@ -30,8 +30,8 @@ describe("schedules", () => {
     expect(listDays(simulation)).toEqual(["2026-03-17", "2026-03-16", "2026-03-15"]);
     // The snapshots from the first pass of each backup have been pruned too.
     expect(simulation.target.snapshots).toHaveLength(6);
-    expect(simulation.runs.filter(({ kind }) => kind === "backup")).toHaveLength(historyPerReplicaMax);
-    expect(simulation.runs.filter(({ kind }) => kind === "prune")).toHaveLength(historyPerReplicaMax);
+    expect(simulation.runs.filter(({ kind }) => kind === "backup")).toHaveLength(maxHistoryRunsPerReplica);
+    expect(simulation.runs.filter(({ kind }) => kind === "prune")).toHaveLength(maxHistoryRunsPerReplica);
     expect(listProblems(simulation)).toEqual([]);
   });
 
@@ -70,7 +70,7 @@ describe("schedules", () => {
     const simulation = new Simulation().deploy(daily);
     simulation.setStatus("w1", "down");
     expect(simulation.wait(12 * hourMs + minuteMs).runs).toMatchObject([{ waitingFor: "node w1 is down" }]);
-    expect(simulation.wait(blockedMsMax).runs).toMatchObject([{ state: "failed", error: "node w1 is down" }]);
+    expect(simulation.wait(maxBlockedMs).runs).toMatchObject([{ state: "failed", error: "node w1 is down" }]);
     expect(listHosts(simulation.wait(7 * dayMs))).not.toContain("w2");
   });
 

@@ -25,8 +25,8 @@ export interface RunContext {
  * The limits on how many finished runs are kept. The first limit applies to each kind of run for each replica. The
  * second limit applies to the whole cluster.
  */
-export const historyPerReplicaMax = 10;
-const historyMax = 1_000;
+export const maxHistoryRunsPerReplica = 10;
+const maxHistoryRuns = 1_000;
 
 export type NewRun = RunSubject & Pick<BackupRun, "kind" | "slot" | "isScheduled" | "nodeId" | "backup">;
 
@@ -45,13 +45,13 @@ export function queueRun(draft: Draft, fields: NewRun, context: RunContext): Bac
 }
 
 /** Returns the queued and running runs, oldest first. */
-export function listUnfinished(draft: Draft): readonly BackupRun[] {
+export function listUnfinishedRuns(draft: Draft): readonly BackupRun[] {
   return draft.find("backupRun", "state", "unfinished").toSorted((left, right) => left.number - right.number);
 }
 
 /** Returns an unfinished run that already does the same work, if there is one. */
-export function findDuplicate(draft: Draft, fields: NewRun): BackupRun | undefined {
-  return listUnfinished(draft).find((run) => getHistoryKey(run) === getHistoryKey(fields));
+export function findDuplicateRun(draft: Draft, fields: NewRun): BackupRun | undefined {
+  return listUnfinishedRuns(draft).find((run) => getHistoryKey(run) === getHistoryKey(fields));
 }
 
 function getHistoryKey({ service, target, slot, kind }: NewRun): string {
@@ -69,15 +69,15 @@ export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, ste
 /** Ends the run, and marks it as failed if `error` is set. If the run stopped a task, that task is restarted. */
 export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: Instant; error?: string }): void {
   const releasedRun = releaseRun(draft, run, now);
-  const finished: BackupRun = {
+  const finishedRun: BackupRun = {
     ...omit(releasedRun, ["step", "job", "backup", "waitingFor", "blockedSince"]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
     ...(error !== undefined && { error }),
   };
-  draft.put("backupRun", finished);
-  recordResult(draft, finished, now);
-  trimHistory(draft, finished);
+  draft.put("backupRun", finishedRun);
+  recordResult(draft, finishedRun, now);
+  trimHistory(draft, finishedRun);
 }
 
 /** If the run stopped a task, allows that task to restart. Returns the run with the downtime recorded. */
@@ -122,8 +122,8 @@ function trimHistory(draft: Draft, ended: BackupRun): void {
     .filter((run) => !isUnfinished(run) && run.id !== ended.id)
     .sort((left, right) => right.number - left.number);
   const key = getHistoryKey(ended);
-  const surplus = new Set(otherRuns.filter((run) => getHistoryKey(run) === key).slice(historyPerReplicaMax - 1));
-  const excessRuns = otherRuns.filter((run) => !surplus.has(run)).slice(historyMax - 1);
+  const surplus = new Set(otherRuns.filter((run) => getHistoryKey(run) === key).slice(maxHistoryRunsPerReplica - 1));
+  const excessRuns = otherRuns.filter((run) => !surplus.has(run)).slice(maxHistoryRuns - 1);
   for (const { id } of [...surplus, ...excessRuns]) draft.drop("backupRun", id);
 }
 
@@ -132,7 +132,7 @@ function trimHistory(draft: Draft, ended: BackupRun): void {
  * backup was taken, and ended long ago. Repeating a restore or a prune would destroy newer data.
  */
 export function dropUnfinishedRuns(draft: Draft, now: Instant): void {
-  for (const run of listUnfinished(draft)) {
+  for (const run of listUnfinishedRuns(draft)) {
     releaseRun(draft, run, now);
     draft.drop("backupRun", run.id);
   }

@@ -8,13 +8,13 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
-import { findDuplicate, queueRun, type RunContext } from "./runs.ts";
+import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
 
 /**
  * The subject of a backup schedule. This is either a service with backup labels, or the cluster state on one backup
  * target.
  */
-interface Subject {
+interface ScheduleSubject {
   readonly target: string;
   readonly service?: Service;
   readonly slots: readonly number[];
@@ -27,7 +27,9 @@ interface Subject {
  * runs that are due, and returns the next due time.
  */
 export function advanceSchedules(draft: Draft, context: RunContext): Instant {
-  const subjects = new Map(listSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]));
+  const subjects = new Map(
+    listScheduleSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]),
+  );
   for (const { id } of [...draft.all("backupSchedule")]) if (!subjects.has(id)) draft.drop("backupSchedule", id);
   let wakeAt = never;
   for (const [id, subject] of subjects) {
@@ -40,21 +42,23 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   return wakeAt;
 }
 
-function listSubjects(draft: Draft): readonly Subject[] {
-  const serviceSubjects = draft.find("service", "trait", "backedUp").flatMap((service): readonly Subject[] => {
+function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
+  const serviceSubjects = draft.find("service", "trait", "backedUp").flatMap((service): readonly ScheduleSubject[] => {
     const policy = getBackupPolicy(service.spec);
     if (policy === undefined) return [];
     const { target, schedule: backup, verify } = policy;
     return [{ target, service, slots: listSlots(draft, service), backup, verify }];
   });
-  const clusterStateSubjects = [...draft.backupTargets()].flatMap(({ id, clusterState }): readonly Subject[] => {
-    if (clusterState === undefined) return [];
-    return [{ target: id, slots: [0], backup: { expression: clusterState.schedule, timezone: "UTC" } }];
-  });
+  const clusterStateSubjects = [...draft.backupTargets()].flatMap(
+    ({ id, clusterState }): readonly ScheduleSubject[] => {
+      if (clusterState === undefined) return [];
+      return [{ target: id, slots: [0], backup: { expression: clusterState.schedule, timezone: "UTC" } }];
+    },
+  );
   return [...serviceSubjects, ...clusterStateSubjects];
 }
 
-function advanceSchedule(draft: Draft, id: string, subject: Subject, context: RunContext): BackupSchedule {
+function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, context: RunContext): BackupSchedule {
   const { target, service } = subject;
   const { now } = context;
   const stored = draft.backupSchedule(id);
@@ -81,13 +85,19 @@ function advanceSchedule(draft: Draft, id: string, subject: Subject, context: Ru
 
 function queueScheduledRuns(
   draft: Draft,
-  { target, service, slots, kind, known }: Subject & { kind: "backup" | "verify"; known: BackupSchedule["slots"] },
+  {
+    target,
+    service,
+    slots,
+    kind,
+    known,
+  }: ScheduleSubject & { kind: "backup" | "verify"; known: BackupSchedule["slots"] },
   context: RunContext,
 ): void {
   for (const slot of slots) {
     // Skip verification if the replica has no backup yet. The backup age alert already reports that case.
     if (kind === "verify" && known[slot]?.lastGoodAt === undefined) continue;
     const run = { ...getRunSubject(target, service), kind, slot, isScheduled: true } as const;
-    if (findDuplicate(draft, run) === undefined) queueRun(draft, run, context);
+    if (findDuplicateRun(draft, run) === undefined) queueRun(draft, run, context);
   }
 }

@@ -5,13 +5,13 @@ import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.t
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { findDataNode, type Obstacle, planBackupJob } from "../../backup/backup-job.ts";
+import { type BackupObstacle, findDataNode, planBackupJob } from "../../backup/backup-job.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findConflictingHold } from "./hold.ts";
-import { assignJob, listUnfinished, type RunContext } from "./runs.ts";
+import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
 
 export interface AdvanceContext extends RunContext {
   readonly leaderId: NodeId;
@@ -24,7 +24,7 @@ export type StartedRun = BackupRun & { readonly nodeId: NodeId };
  * once, such as at midnight. A high disk load slows down backups, and a slow backup keeps its containers paused for
  * longer.
  */
-const scheduledRunsPerNodeMax = 2;
+const maxScheduledRunsPerNode = 2;
 
 /**
  * Returns the replica that a run applies to. Returns undefined if the service was removed, or if the run is a backup of
@@ -49,7 +49,7 @@ export function isObsolete(view: View, run: BackupRun): boolean {
 
 /** Returns the run that must end before this run can start. */
 export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undefined {
-  return listUnfinished(draft).find((other) => {
+  return listUnfinishedRuns(draft).find((other) => {
     if (other.id === run.id) return false;
     // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
     // ends.
@@ -72,7 +72,7 @@ function areConflicting(run: BackupRun, other: BackupRun): boolean {
 }
 
 /** Selects the node on which a queued run will execute. */
-export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId | Obstacle {
+export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId | BackupObstacle {
   // Cluster state backups run on the leader, because only managers may receive that repository's password.
   if (run.service === undefined) return leaderId;
   const replica = findReplica(view, run);
@@ -85,14 +85,19 @@ export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId
 
 export function isNodeBusy(draft: Draft, run: BackupRun, nodeId: NodeId): boolean {
   const active = draft.find("backupRun", "node", nodeId).filter(({ state }) => state === "running");
-  return run.isScheduled === true && active.length >= scheduledRunsPerNodeMax;
+  return run.isScheduled === true && active.length >= maxScheduledRunsPerNode;
 }
 
 /**
  * Starts a run on the node. If the run cannot start yet, returns the reason. Throws PRECONDITION if the run can never
  * start.
  */
-export function startRun(draft: Draft, queued: BackupRun, nodeId: NodeId, { now }: RunContext): Obstacle | undefined {
+export function startRun(
+  draft: Draft,
+  queued: BackupRun,
+  nodeId: NodeId,
+  { now }: RunContext,
+): BackupObstacle | undefined {
   const run: StartedRun = {
     ...omit(queued, ["waitingFor", "blockedSince", "job"]),
     state: "running",

@@ -21,7 +21,15 @@ import {
   isStoppedByRun,
   switchReplica,
 } from "./hold.ts";
-import { assignJob, findDuplicate, finishRun, listUnfinished, queueRun, type RunContext, releaseRun } from "./runs.ts";
+import {
+  assignJob,
+  findDuplicateRun,
+  finishRun,
+  listUnfinishedRuns,
+  queueRun,
+  type RunContext,
+  releaseRun,
+} from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 
 /* Moves a run to its next step when the current step has ended. */
@@ -30,7 +38,12 @@ import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
  * Calls `change`. If `change` throws SkeinError, its writes are discarded, and the backup run fails with the error's
  * message.
  */
-export function failOnError(draft: Draft, run: BackupRun, { now }: RunContext, change: (draft: Draft) => void): void {
+export function applyOrFailRun(
+  draft: Draft,
+  run: BackupRun,
+  { now }: RunContext,
+  change: (draft: Draft) => void,
+): void {
   const nestedDraft = createDraft(draft);
   try {
     change(nestedDraft);
@@ -52,7 +65,7 @@ export function applyJobReport(
   const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
   if (report.state === "failed") finishRun(draft, run, { ...context, error: report.error ?? "the job failed" });
   else if (report.state === "complete")
-    failOnError(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
+    applyOrFailRun(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
   else if (!isSame(run, stored)) draft.put("backupRun", run);
 }
 
@@ -171,7 +184,7 @@ function queuePruning(draft: Draft, { target, repository, service, nodeId }: Sta
     nodeId,
     isScheduled: true,
   } as const;
-  if (draft.cluster()?.schedulesSuspendedAt === undefined && findDuplicate(draft, run) === undefined)
+  if (draft.cluster()?.schedulesSuspendedAt === undefined && findDuplicateRun(draft, run) === undefined)
     queueRun(draft, run, context);
 }
 
@@ -183,7 +196,7 @@ export function applySnapshotList(
   const stored = draft.get("backupRun", id);
   if (stored?.step !== "list" || stored.nodeId === undefined) return;
   const run = { ...stored, nodeId: stored.nodeId };
-  failOnError(draft, run, context, (nestedDraft) => {
+  applyOrFailRun(draft, run, context, (nestedDraft) => {
     if ("error" in result) throw fail(result.error);
     if (run.kind === "prune") forgetExpiredSnapshots(nestedDraft, run, result.snapshots, context.now);
     else verifyNewestBackup(nestedDraft, run, result.snapshots, context.now);
@@ -194,16 +207,16 @@ export function applySnapshotList(
  * The maximum number of snapshots that one prune removes. This limit keeps the stored run small. The next prune removes
  * the remaining snapshots.
  */
-const forgottenSnapshotsMax = 500;
+const maxSnapshotsToForget = 500;
 
 function forgetExpiredSnapshots(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
   const snapshotIds = selectExpiredSnapshots(snapshots, {
     clusterId: draft.cluster()?.id ?? "",
     service: run.service?.name,
     keep: getRetention(draft, run),
-    inUse: new Set(listUnfinished(draft).map(({ id, backupId }) => backupId ?? id)),
+    inUse: new Set(listUnfinishedRuns(draft).map(({ id, backupId }) => backupId ?? id)),
     now,
-  }).slice(0, forgottenSnapshotsMax);
+  }).slice(0, maxSnapshotsToForget);
   if (snapshotIds.length > 0) assignJob(draft, run, "forget", { kind: "forget", snapshotIds });
   else {
     // There is nothing to prune. Finish the run, which clears any earlier failure, but do not keep the run in the

@@ -9,9 +9,9 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition } from "../check.ts";
 import type { Context } from "../context.ts";
-import { listUnfinished } from "./runs.ts";
+import { listUnfinishedRuns } from "./runs.ts";
 
-const targetsMax = 20;
+const maxBackupTargets = 20;
 
 export function addTarget(
   draft: Draft,
@@ -19,8 +19,8 @@ export function addTarget(
   { now }: Context,
 ): CommandResult {
   if (draft.backupTarget(id) !== undefined) throw new SkeinError("EXISTS", { kind: "backup target", name: id });
-  if ([...draft.backupTargets()].length >= targetsMax)
-    throw invalid(`the limit of ${targetsMax} backup targets has been reached: remove a target first`);
+  if ([...draft.backupTargets()].length >= maxBackupTargets)
+    throw invalid(`the limit of ${maxBackupTargets} backup targets has been reached: remove a target first`);
   rejectSharedUrl(draft, id, target.url);
   draft.put("backupTarget", { ...target, id, meta: newMeta(now) });
   return { id, warnings: [] };
@@ -83,7 +83,7 @@ function rejectSharedUrl(draft: Draft, id: string, url: string): void {
 }
 
 function rejectUnfinishedRuns(draft: Draft, id: string): void {
-  const run = listUnfinished(draft).find(({ target }) => target === id);
+  const run = listUnfinishedRuns(draft).find(({ target }) => target === id);
   if (run !== undefined)
     throw precondition(`backup target ${id} is in use by ${run.kind} ${run.id}: wait for it to finish, or cancel it`);
 }

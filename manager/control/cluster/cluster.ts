@@ -8,7 +8,7 @@ import { chooseMeshPool } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni } from "../../../overlay-net/ipam/vni.ts";
 import type { Draft } from "../../store/draft.ts";
-import { done, getCluster, requireInSequence } from "../check.ts";
+import { done, getCluster, requireCurrentVersion } from "../check.ts";
 import type { Context } from "../context.ts";
 import { updateEncryption, withEncryptionLabels } from "../network/encryption.ts";
 import { applyRootChange } from "./ca-rotation.ts";
@@ -59,7 +59,7 @@ export function updateCluster(
   context: Context,
 ): CommandResult {
   const cluster = getCluster(draft);
-  requireInSequence(draft, "cluster", cluster, command.version);
+  requireCurrentVersion(draft, "cluster", cluster, command.version);
   if (command.spec.Name !== cluster.spec.Name) {
     throw new SkeinError("INVALID", { reason: "modification of cluster name is not allowed" });
   }

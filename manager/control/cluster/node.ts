@@ -23,7 +23,7 @@ import {
   listHostNetworks,
   listSubnets,
   precondition,
-  requireInSequence,
+  requireCurrentVersion,
   requireRow,
 } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -70,7 +70,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
 
 export function updateNode(draft: Draft, command: Command & { kind: "updateNode" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.id);
-  requireInSequence(draft, "node", node, command.version);
+  requireCurrentVersion(draft, "node", node, command.version);
   if (node.spec.Role === "manager" && command.spec.Role === "worker") validateDemotion(draft, node, context);
   if (node.spec.Role === "worker" && command.spec.Role === "manager") {
     if (isAutolocked(draft)) requireAutolock(node);

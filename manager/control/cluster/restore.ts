@@ -29,7 +29,7 @@ export function adoptBackup(
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
   dropUnfinishedRuns(draft, context.now);
   failUnfinishedReleases(draft);
-  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || followsTags(draft))
+  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || usesTagFollowing(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
 }
@@ -57,7 +57,7 @@ export function usesBackups(view: View): boolean {
  * updates immediately, because the original cluster may have deployed a newer image and run its release command after
  * the backup.
  */
-export function followsTags(view: View): boolean {
+export function usesTagFollowing(view: View): boolean {
   return [...view.services()].some((service) => getFollowInterval(service) !== undefined);
 }
 

@@ -3,7 +3,7 @@ import type { ImageCommand } from "../../../model/image/command.ts";
 import { findGarbage } from "../../images/garbage.ts";
 import { planPlacements } from "../../images/placement.ts";
 import type { Draft } from "../../store/draft.ts";
-import { jsonBytes } from "../../store/entry-size.ts";
+import { countJsonBytes } from "../../store/entry-size.ts";
 import { done } from "../check.ts";
 import type { Context } from "../context.ts";
 import { putOrDropImage, removeImage } from "./owners.ts";
@@ -13,7 +13,7 @@ import { discardLayers, saveLayer, stageImage, tagImage } from "./push.ts";
  * The size limit for the Raft entry of one automatic image command. The leader sends another command for the remaining
  * images.
  */
-const batchBytesMax = 512 * 1024;
+const maxBatchBytes = 512 * 1024;
 
 export function executeImageCommand(draft: Draft, command: ImageCommand, context: Context): CommandResult {
   switch (command.kind) {
@@ -44,8 +44,8 @@ function takeBatch<Row extends object>(rows: Iterable<Row>): readonly Row[] {
   let bytes = 0;
   for (const row of rows) {
     batch.push(row);
-    bytes += jsonBytes(row);
-    if (bytes >= batchBytesMax) break;
+    bytes += countJsonBytes(row);
+    if (bytes >= maxBatchBytes) break;
   }
   return batch;
 }

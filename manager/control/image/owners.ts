@@ -69,12 +69,12 @@ export function removeImage(
     const reason = `failed to remove image ${name}: service ${blockingReference.service} ${cause}; ${fix}`;
     throw new SkeinError("CONFLICT", { reason });
   }
-  const isNeeded = (other: ImageOwner): boolean =>
+  const isOwnerNeeded = (other: ImageOwner): boolean =>
     other.tags.length > 0 ||
     references.some((reference) => reference.stack === other.stack) ||
     // Keep the other stacks as owners, because one of them may be pushing the same image.
     (other.stack !== stack && stack !== "");
   const { owners } = withOwner(image, { ...owner, tags, at: now });
-  putOrDropImage(draft, { ...image, owners: owners.filter(isNeeded) });
+  putOrDropImage(draft, { ...image, owners: owners.filter(isOwnerNeeded) });
   return { id: digest, warnings: [] };
 }

@@ -17,10 +17,10 @@ export function saveLayer(
   { now }: Context,
 ): CommandResult {
   const id = getUploadId(stack, layer.diffId);
-  const others = [...draft.layerUploads()].filter((upload) => upload.stack === stack && upload.id !== id);
-  if (others.length >= imageLimits.uploadsPerStackMax) {
+  const otherUploads = [...draft.layerUploads()].filter((upload) => upload.stack === stack && upload.id !== id);
+  if (otherUploads.length >= imageLimits.uploadsPerStackMax) {
     throw precondition(
-      `the stack has ${others.length} layers from unfinished pushes, which is the maximum: complete those pushes, or wait until the layers expire`,
+      `the stack has ${otherUploads.length} layers from unfinished pushes, which is the maximum: complete those pushes, or wait until the layers expire`,
     );
   }
   draft.put("layerUpload", { id, meta: newMeta(now), stack, layer, nodeId });
@@ -71,10 +71,10 @@ export function stageImage(
  */
 function withContent(image: StoredImage, { content }: ImageCommand & { kind: "stageImage" }): StoredImage {
   const known = new Set(image.blobs.map(({ digest }) => digest));
-  const added = content.blobs.filter(({ digest }) => !known.has(digest));
-  if (added.length === 0) return image;
+  const addedBlobs = content.blobs.filter(({ digest }) => !known.has(digest));
+  if (addedBlobs.length === 0) return image;
   const platforms = new Map([...image.platforms, ...content.platforms].map((one) => [JSON.stringify(one), one]));
-  return { ...image, blobs: [...image.blobs, ...added], platforms: [...platforms.values()], holders: [] };
+  return { ...image, blobs: [...image.blobs, ...addedBlobs], platforms: [...platforms.values()], holders: [] };
 }
 
 /**

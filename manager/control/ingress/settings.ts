@@ -14,7 +14,7 @@ import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
 import type { Context } from "../context.ts";
 
-const trustedProxiesMax = 1000;
+const maxTrustedProxies = 1000;
 const rfc2136Settings = ["dnsServer", "dnsTsigKey", "dnsTsigAlgorithm"] as const;
 
 export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Context): CommandResult {
@@ -62,17 +62,17 @@ export function describeIngressUpdate({ values, addedProxies, removedProxies }: 
 function applyUpdate(before: IngressSettings, update: IngressUpdate): IngressSettings {
   const { values, addedProxies, removedProxies } = update;
   const { trustedProxies: trusted = [] } = before;
-  const unknown = removedProxies.find((block) => !trusted.includes(block));
-  if (unknown !== undefined)
-    throw invalid(`${unknown} is not a trusted proxy: run "skein ingress inspect" to list the trusted proxies`);
+  const unknownProxy = removedProxies.find((block) => !trusted.includes(block));
+  if (unknownProxy !== undefined)
+    throw invalid(`${unknownProxy} is not a trusted proxy: run "skein ingress inspect" to list the trusted proxies`);
   const proxies = [...new Set([...trusted.filter((block) => !removedProxies.includes(block)), ...addedProxies])];
-  if (proxies.length > trustedProxiesMax)
-    throw invalid(`at most ${trustedProxiesMax} trusted proxies are allowed: combine addresses into subnets`);
+  if (proxies.length > maxTrustedProxies)
+    throw invalid(`at most ${maxTrustedProxies} trusted proxies are allowed: combine addresses into subnets`);
   // If the DNS provider changes, reset the options of the previous provider.
   const replacesProvider = values.dnsProvider !== undefined && values.dnsProvider !== before.dnsProvider;
   const resetSettings = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
-  const merged = { ...before, ...Object.fromEntries(resetSettings), ...values, trustedProxies: proxies };
-  const entries = Object.entries<string | readonly string[]>(merged);
+  const mergedSettings = { ...before, ...Object.fromEntries(resetSettings), ...values, trustedProxies: proxies };
+  const entries = Object.entries<string | readonly string[]>(mergedSettings);
   return Object.fromEntries(entries.filter(([, value]) => value.length > 0));
 }
 

@@ -82,7 +82,7 @@ export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpe
  * Returns a warning if the swarm uses `--encrypt` but the new network cannot be encrypted. Bridge networks get no
  * warning, because their traffic stays on the node.
  */
-export function getUnencryptedWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
+export function getMissingEncryptionWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
   if (Driver === "bridge" || !encryptsEverything(getCluster(draft).spec)) return [];
   return [`only overlay networks are encrypted: traffic on the ${Driver} network ${Name} is unencrypted`];
 }

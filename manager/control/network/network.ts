@@ -23,13 +23,13 @@ import {
   getCluster,
   getNetworkSubnets,
   listActiveNetworks,
-  notImplemented,
+  notImplementedError,
   precondition,
   requireRow,
 } from "../check.ts";
 import type { Context } from "../context.ts";
 import { isSameStackObject } from "../service/stack.ts";
-import { getUnencryptedWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
+import { getMissingEncryptionWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
 import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } from "./subnets.ts";
 
 /**
@@ -49,7 +49,7 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
   rejectDuplicate(draft, spec);
   if (localDrivers.includes(spec.Driver)) {
     const created = createLocalNetwork(draft, spec, context);
-    return { ...created, warnings: [...created.warnings, ...getUnencryptedWarnings(draft, spec)] };
+    return { ...created, warnings: [...created.warnings, ...getMissingEncryptionWarnings(draft, spec)] };
   }
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
@@ -68,7 +68,7 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
 export function removeNetwork(draft: Draft, id: NetworkId, context: Context): CommandResult {
   const network = requireRow(draft, "network", id);
   const name = network.spec.Name;
-  if (network.kind === "predefined") throw forbidden(`${name} is a pre-defined network and cannot be removed`);
+  if (network.kind === "predefined") throw forbiddenError(`${name} is a pre-defined network and cannot be removed`);
   if (network.kind === "ingress") rejectIngressInUse(draft);
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
@@ -106,14 +106,14 @@ function rejectUnsupportedDrivers(spec: NetworkSpec): void {
     throw new SkeinError(code, { reason: `network driver ${Driver} has no cluster scope: use overlay` });
   }
   if (IPAM.Driver !== "" && IPAM.Driver !== "default") {
-    throw notImplemented(`IPAM driver ${IPAM.Driver} is not supported by this version`);
+    throw notImplementedError(`IPAM driver ${IPAM.Driver} is not supported by this version`);
   }
 }
 
 function rejectDuplicate(draft: Draft, spec: NetworkSpec): void {
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing?.kind === "predefined") {
-    throw forbidden(`${spec.Name} is a pre-defined network and cannot be created`);
+    throw forbiddenError(`${spec.Name} is a pre-defined network and cannot be created`);
   }
   if (existing !== undefined) throw new SkeinError("NETWORK_EXISTS", { name: spec.Name });
   const ingress = [...draft.networks()].find(
@@ -224,6 +224,6 @@ function chooseVni(draft: Draft, spec: NetworkSpec): number {
   return vni;
 }
 
-function forbidden(reason: string): SkeinError<"FORBIDDEN"> {
+function forbiddenError(reason: string): SkeinError<"FORBIDDEN"> {
   return new SkeinError("FORBIDDEN", { reason });
 }

@@ -27,8 +27,13 @@ export function observeStandalone(draft: Draft, before: Task, { isStopped: repor
   // For a container attached by an older version, the ports are in the spec.
   const bindings = service.standalone?.bindings ?? (service.spec.EndpointSpec?.Ports ?? []).map(toBinding);
   const ports = isStopped ? [] : bindPorts(draft, task, bindings).flatMap((port) => port ?? []);
-  const renamed = withAliasReplaced(service, before.status.containerName, task.status.containerName);
-  putPorts(draft, { ...renamed, standalone: { bindings } }, { ...task, status: { ...task.status, isStopped } }, ports);
+  const renamedService = withAliasReplaced(service, before.status.containerName, task.status.containerName);
+  putPorts(
+    draft,
+    { ...renamedService, standalone: { bindings } },
+    { ...task, status: { ...task.status, isStopped } },
+    ports,
+  );
 }
 
 /** Reserves the published ports and the addresses of a container that is about to start. Throws if a port is in use. */
@@ -66,7 +71,7 @@ function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): 
   const node = draft.node(task.nodeId);
   const otherTasks = [...draft.tasksOfNode(task.nodeId)].filter((other) => other.id !== task.id && !isTerminal(other));
   const used = new Set(otherTasks.flatMap(({ ports }) => getHostPorts(ports)));
-  const fixed = new Set(bindings.map(({ Protocol, PublishedPort }) => `${Protocol}/${PublishedPort}`));
+  const requestedPortKeys = new Set(bindings.map(({ Protocol, PublishedPort }) => `${Protocol}/${PublishedPort}`));
   return bindings.map((binding) => {
     const { Protocol, TargetPort, PublishedPort, LastPublishedPort, HostIps } = binding;
     const isFree = (port: number): boolean => {
@@ -75,7 +80,7 @@ function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): 
         return false;
       if (port === PublishedPort && LastPublishedPort === undefined) return true;
       const isHostProcess = Protocol === "tcp" && node !== undefined && isListening(node, port);
-      return (port === PublishedPort || !fixed.has(key)) && !isHostProcess && !isPortTaken(draft, key);
+      return (port === PublishedPort || !requestedPortKeys.has(key)) && !isHostProcess && !isPortTaken(draft, key);
     };
     const { first, last } =
       PublishedPort === 0 ? dynamicPorts : { first: PublishedPort, last: LastPublishedPort ?? PublishedPort };

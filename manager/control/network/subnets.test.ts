@@ -8,7 +8,7 @@ import { findUnmetRequirements, getNetworkRequirements } from "../../../model/ne
 import { validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import { convertNetwork } from "../../api/convert/network.ts";
-import { ingressItems } from "../../assign/shared-items.ts";
+import { buildIngressItems } from "../../assign/shared-items.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 
@@ -124,7 +124,7 @@ test.each([
     create(harness, [], { EnableIPv6: true });
     create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
     submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...args.split(" ")]) });
-    const items = [...harness.state.services()].flatMap((service) => ingressItems(harness.state, service));
+    const items = [...harness.state.services()].flatMap((service) => buildIngressItems(harness.state, service));
     expect(items.map(({ ipv6 }) => ipv6)).toEqual([variant]);
   },
 );

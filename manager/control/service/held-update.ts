@@ -41,7 +41,7 @@ import { done, precondition, requireRow } from "../check.ts";
  */
 export function getInitialUpdateStatus(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
   if (getServiceSettings(spec).release === undefined) return {};
-  requireCurrentManagers(draft, spec);
+  requireUpToDateManagers(draft, spec);
   return { updateStatus: startRelease(now) };
 }
 
@@ -62,7 +62,7 @@ export function holdUpdate(draft: Draft, before: Service, updated: Service, opti
   const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
   const status = isHeld(before) ? continueHold(draft, before, next, options) : startHold(next, options.now);
   if (status === undefined) return next;
-  if (!isHeld(before)) requireCurrentManagers(draft, next.spec);
+  if (!isHeld(before)) requireUpToDateManagers(draft, next.spec);
   return withUpdateStatus(next, status);
 }
 
@@ -149,14 +149,16 @@ function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
  * Throws if a manager's version does not support release commands and canaries. If that manager became the leader, it
  * would start tasks with the new spec too early.
  */
-function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
-  const older = [...draft.nodes()].find(
+function requireUpToDateManagers(draft: Draft, spec: ServiceSpec): void {
+  const outdatedManager = [...draft.nodes()].find(
     ({ manager, description }) =>
       manager !== undefined && description !== undefined && description.holdsUpdates !== true,
   );
-  if (older === undefined) return;
+  if (outdatedManager === undefined) return;
   const label = spec.Labels[releaseLabels.command] === undefined ? canaryLabels.size : releaseLabels.command;
-  throw precondition(`label ${label}: manager ${getHostname(older)} runs an older version of Skein: upgrade it first`);
+  throw precondition(
+    `label ${label}: manager ${getHostname(outdatedManager)} runs an older version of Skein: upgrade it first`,
+  );
 }
 
 /**

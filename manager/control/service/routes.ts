@@ -10,10 +10,16 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks } from "../../store/index.ts";
-import { findBlockingConflict, findReferenced, getRoutes, hasRoutes, listRouteConflicts } from "../../store/routes.ts";
+import {
+  findBlockingConflict,
+  findReferencedSecretOrConfig,
+  getRoutes,
+  hasRoutes,
+  listRouteConflicts,
+} from "../../store/routes.ts";
 import type { Context } from "../context.ts";
 
-export interface RouteCheck {
+export interface RouteCheckOptions {
   /** The service that the spec replaces, if any. */
   readonly service: Service | undefined;
   readonly context: Context;
@@ -26,7 +32,7 @@ export interface RouteCheck {
  * tolerated during a stack deploy, because a deploy updates one service at a time. Without this exception, a deploy
  * could not move a host to another service or change the host's `tls` setting.
  */
-export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck): readonly string[] {
+export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheckOptions): readonly string[] {
   if (getServiceSettings(spec).routes.length === 0) return [];
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
@@ -51,9 +57,9 @@ function rejectExclusiveNetwork(draft: Draft, spec: ServiceSpec): void {
   );
 }
 
-function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service, context }: RouteCheck): void {
+function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service, context }: RouteCheckOptions): void {
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(service))) {
-    const secret = reference.use === "tls" ? findReferenced(draft, reference) : undefined;
+    const secret = reference.use === "tls" ? findReferencedSecretOrConfig(draft, reference) : undefined;
     const problem = secret && context.findCertificateProblem?.(decodeContent(secret.spec), reference.hosts);
     if (problem !== undefined) throw invalid(`label ${reference.label}: secret ${reference.name} ${problem}`);
   }

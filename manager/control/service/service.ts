@@ -33,7 +33,14 @@ import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
 import { rejectUnknownTarget } from "../backup/targets.ts";
-import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "../check.ts";
+import {
+  done,
+  isVersionCurrent,
+  notImplementedError,
+  precondition,
+  requireCurrentVersion,
+  requireRow,
+} from "../check.ts";
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
 import { withForcedRestart } from "./force-update.ts";
@@ -87,9 +94,9 @@ export function updateService(
 ): CommandResult {
   const service = requireRow(draft, "service", command.id);
   const composeSpec = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
-  if (composeSpec === undefined) requireInSequence(draft, "service", service, command.version);
+  if (composeSpec === undefined) requireCurrentVersion(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, context, command.by);
-  if (composeSpec !== undefined && !isInSequence(draft, "service", service, command.version))
+  if (composeSpec !== undefined && !isVersionCurrent(draft, "service", service, command.version))
     return overwriteConcurrentChange(draft, service, { ...command, spec: composeSpec }, context);
   const shouldRerunJob = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
   const result = replaceSpec(draft, service, command, context);
@@ -115,7 +122,7 @@ function hasUnseenRun(draft: Draft, service: Service, version: number): boolean 
 function overwriteConcurrentChange(
   draft: Draft,
   service: Service,
-  command: Replacement,
+  command: ReplaceSpecCommand,
   context: Context,
 ): CommandResult {
   const { warnings } = replaceSpec(draft, service, command, context);
@@ -125,12 +132,12 @@ function overwriteConcurrentChange(
   return { warnings: [...warnings, warning] };
 }
 
-type Replacement = Pick<
+type ReplaceSpecCommand = Pick<
   Command & { kind: "updateService" },
   "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by" | "retriesHold"
 >;
 
-function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
+function replaceSpec(draft: Draft, stored: Service, command: ReplaceSpecCommand, context: Context): CommandResult {
   const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
@@ -141,16 +148,16 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const warnings = checkRoutes(draft, requested, { service, context, isDeploy });
   const requestedAuth = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = requestedAuth ?? selectRegistryAuth(service, command.registryAuthFrom);
-  if (compareSafely(isSameSpec, service.spec, requested)) {
+  if (compareSpecsSafely(isSameSpec, service.spec, requested)) {
     const isRetry = isDeploy || command.retriesHold === true;
     const updateStatus = isHeld(service) ? getRetryStatus(service, { now: context.now, isRetry }) : undefined;
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
     return applyNoOpUpdate(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
   }
-  const keepsTasks = compareSafely(producesSameTasks, service.spec, requested);
+  const keepsTasks = compareSpecsSafely(producesSameTasks, service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
   const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
-  const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
+  const specVersion = keepsTasks ? service.specVersion : getNextSpecVersion(draft, service);
   // A new update cancels any running update.
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   // If the update does not replace any task (for example, if it only scales the service), keep reporting the automatic
@@ -175,7 +182,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
  * Compares two specs, and treats them as different if the comparison throws. An older version may have stored an
  * invalid spec.
  */
-function compareSafely(
+function compareSpecsSafely(
   isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean,
   before: ServiceSpec,
   after: ServiceSpec,
@@ -251,10 +258,10 @@ function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void 
   const networks = getNetworks({ spec }).map(({ Target }) => draft.get("network", Target));
   const name = networks.find(isHostOrNoneNetwork)?.spec.Name;
   if (name === undefined) return;
-  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
+  if (networks.length > 1) throw notImplementedError(`Networks: ${name} cannot be combined with other networks`);
   // A task on the host's network can listen on the host's ports itself.
   if (name === "host" || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
-  throw notImplemented(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
+  throw notImplementedError(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
 }
 
 /**
@@ -275,8 +282,9 @@ function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
 }
 
 function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
-  if (before.Name !== after.Name) throw unsupported("renaming services is not supported");
-  if (getMode(before.Mode).kind !== getMode(after.Mode).kind) throw unsupported("service mode change is not allowed");
+  if (before.Name !== after.Name) throw unsupportedError("renaming services is not supported");
+  if (getMode(before.Mode).kind !== getMode(after.Mode).kind)
+    throw unsupportedError("service mode change is not allowed");
 }
 
 /**
@@ -289,8 +297,8 @@ function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | 
   const kept = isPaused ? rest : service;
   const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
   const { spec, previousSpec = spec } = service;
-  const isReplaced = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
-  const previous = isReplaced ? { previousRegistryAuth: service.registryAuth } : {};
+  const isAuthReplaced = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
+  const previous = isAuthReplaced ? { previousRegistryAuth: service.registryAuth } : {};
   if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
   return done;
 }
@@ -299,7 +307,7 @@ function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | 
  * Returns a spec version that no revision or remaining task uses. If the version were reused, an old task with that
  * version would be considered up to date.
  */
-function nextSpecVersion(draft: Draft, service: Service): number {
+function getNextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
     (revision) => revision.specVersion,
   );
@@ -310,6 +318,6 @@ function selectRegistryAuth(service: Service, from: "spec" | "previous-spec"): s
   return from === "spec" ? service.registryAuth : service.previousRegistryAuth;
 }
 
-function unsupported(reason: string): SkeinError<"UNSUPPORTED"> {
+function unsupportedError(reason: string): SkeinError<"UNSUPPORTED"> {
   return new SkeinError("UNSUPPORTED", { reason });
 }

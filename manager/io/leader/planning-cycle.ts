@@ -12,7 +12,7 @@ import { observe } from "../../control/observe.ts";
 import { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../../store/codec.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
-import { EntrySize, jsonBytes } from "../../store/entry-size.ts";
+import { countJsonBytes, EntrySize } from "../../store/entry-size.ts";
 import type { State } from "../../store/state.ts";
 
 /** An input to the leader's planning cycle. */
@@ -227,7 +227,7 @@ function tryApplyInput(draft: Draft, input: Input, { context, onInternalError, s
     for (const change of subDraft.changes()) {
       // Add only the size of the item that this input appended to the audit record. All commands in a cycle append to
       // the same record, and the Raft entry contains that record only once.
-      if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
+      if (change.table === "audit") size.addBytes(countJsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }
     mergeDraft(draft, subDraft);

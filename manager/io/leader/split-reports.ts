@@ -2,7 +2,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
-import { EntrySize, textBytes } from "../../store/entry-size.ts";
+import { countTextBytes, EntrySize } from "../../store/entry-size.ts";
 
 /**
  * Splits a node's task reports into batches, so that each batch fits into a Raft entry. A report is small, but applying
@@ -22,7 +22,7 @@ export function splitReports(view: View, observation: Observation): readonly Obs
     const task = view.task(report.taskId);
     if (task !== undefined) size.addTask(task);
     const { message, error, containerId, hostname, containerName } = report;
-    for (const text of [message, error, containerId, hostname, containerName]) size.addBytes(textBytes(text));
+    for (const text of [message, error, containerId, hostname, containerName]) size.addBytes(countTextBytes(text));
   }
   return groups.map((reports) => ({ ...observation, reports }));
 }

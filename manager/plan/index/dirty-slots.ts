@@ -43,13 +43,13 @@ export function markReconciled(
   const { kind } = getMode(service.spec.Mode);
   if (kind !== "replicated" && kind !== "global") return;
   if (tasks.length > clusterIndex.fullReconcileMaxTasks || cleanSlots !== noCleanSlots)
-    clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
+    clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = getServiceFingerprint(service);
 }
 
 function getChangedSlots(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
   const slotIndex = clusterIndex.knownSlotIndex(service.id);
   if (slotIndex === undefined) return undefined;
-  if (slotIndex.reconciledFingerprint !== serviceFingerprint(service) || isRollingOut(service)) {
+  if (slotIndex.reconciledFingerprint !== getServiceFingerprint(service) || isRollingOut(service)) {
     slotIndex.touchAll();
     return undefined;
   }
@@ -79,7 +79,7 @@ const ignoredFields = [
 ] as const satisfies readonly (keyof Service)[];
 
 /** A fingerprint of the service fields that tasks may depend on. If it changes, all slots must be reconciled. */
-function serviceFingerprint(service: Service): string {
+function getServiceFingerprint(service: Service): string {
   const { spec } = service;
   const rest = omit(service, ignoredFields);
   return JSON.stringify([{ ...spec, Mode: undefined }, getMode(spec.Mode).kind, rest]);

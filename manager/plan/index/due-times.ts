@@ -12,7 +12,7 @@ export class DueTimes {
     place: new Map<string, Instant>(),
   };
   /** The heap may contain stale entries. `#times` holds the current due times. */
-  #heap = new Heap<Entry>(isEarlier);
+  #heap = new Heap<DueTimeEntry>(isEarlier);
   /** The number of entries added since the heap was last rebuilt. */
   #addedCount = 0;
 
@@ -31,12 +31,12 @@ export class DueTimes {
    * Adds an entry, and periodically rebuilds the heap. Without the rebuild, a stale entry would stay in the heap until
    * its due time, which may be months away.
    */
-  #add(entry: Entry): void {
+  #add(entry: DueTimeEntry): void {
     this.#heap.push(entry);
     this.#addedCount += 1;
     if (this.#addedCount < 1_024 + 2 * (this.#times.service.size + this.#times.node.size)) return;
     this.#addedCount = 0;
-    this.#heap = new Heap<Entry>(isEarlier);
+    this.#heap = new Heap<DueTimeEntry>(isEarlier);
     for (const kind of ["service", "node", "place"] as const) {
       for (const [id, at] of this.#times[kind]) this.#heap.push({ kind, id, at });
     }
@@ -45,7 +45,7 @@ export class DueTimes {
   /** Returns the IDs whose timers are due, grouped by kind. An ID stays due until its timer is set again. */
   due(now: Instant): { readonly [Kind in TimerKind]: readonly string[] } {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
-    const entries = new Map<string, Entry>();
+    const entries = new Map<string, DueTimeEntry>();
     for (let entry = this.#peekEarliest(); entry !== undefined && entry.at <= now; entry = this.#peekEarliest()) {
       this.#heap.pop();
       entries.set(`${entry.kind} ${entry.id}`, entry);
@@ -62,7 +62,7 @@ export class DueTimes {
   }
 
   /** Returns the earliest entry that is not stale. */
-  #peekEarliest(): Entry | undefined {
+  #peekEarliest(): DueTimeEntry | undefined {
     for (let entry = this.#heap.first(); entry !== undefined; entry = this.#heap.first()) {
       if (this.#times[entry.kind].get(entry.id) === entry.at) return entry;
       this.#heap.pop();
@@ -77,12 +77,12 @@ export class DueTimes {
  */
 export type TimerKind = "service" | "node" | "place";
 
-interface Entry {
+interface DueTimeEntry {
   readonly kind: TimerKind;
   readonly id: string;
   readonly at: Instant;
 }
 
-function isEarlier(left: Entry, right: Entry): boolean {
+function isEarlier(left: DueTimeEntry, right: DueTimeEntry): boolean {
   return left.at < right.at;
 }

@@ -25,7 +25,7 @@ export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number 
 }
 
 /** Groups tasks into slots by slot number. */
-export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
+export function groupSlotsByNumber(tasks: readonly Task[]): readonly Slot[] {
   return [...Map.groupBy(withoutRemovedTasks(tasks), (task) => task.slot)].map(([number, members]) => {
     const sortedTasks = members.length > 1 ? members.sort(byAge) : members;
     return {
@@ -45,9 +45,9 @@ export function findLowestUnusedSlots(
   count: number,
   isUsed: (number: number) => boolean,
 ): readonly number[] {
-  const wanted = Math.min(count, limits.placementsPerCycleMax);
+  const targetCount = Math.min(count, limits.placementsPerCycleMax);
   const numbers: number[] = [];
-  for (let number = first; numbers.length < wanted; number += 1) if (!isUsed(number)) numbers.push(number);
+  for (let number = first; numbers.length < targetCount; number += 1) if (!isUsed(number)) numbers.push(number);
   return numbers;
 }
 
@@ -55,7 +55,7 @@ export function findLowestUnusedSlots(
  * Groups the tasks of a global service into one slot per node. Tasks without a node are ignored, because a global task
  * always has a node.
  */
-export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
+export function groupSlotsByNode(tasks: readonly Task[]): readonly Slot[] {
   const placedTasks = withoutRemovedTasks(tasks).flatMap((task) =>
     task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }],
   );

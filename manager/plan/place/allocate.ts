@@ -15,7 +15,7 @@ import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { releaseAddress } from "../../store/stopped-containers.ts";
 import { withBlockedReason } from "./blocked.ts";
-import { findNetworkReuseWait } from "./network-reuse.ts";
+import { findNetworkReuseWaitReason } from "./network-reuse.ts";
 
 /**
  * Allocates the ports and virtual IPs that a service's spec requires, keeping existing allocations. Returns the updated
@@ -88,7 +88,7 @@ function allocateAttachments(
  * have no free address. This function skips those networks, and adds any other full network to the cache.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, fullNetworks: Set<NetworkId>): Task {
-  const wait = findNetworkReuseWait(draft, service);
+  const wait = findNetworkReuseWaitReason(draft, service);
   if (wait !== undefined)
     return task.status.error === wait ? task : { ...task, status: { ...task.status, error: wait } };
   const allocation = allocateAttachments(draft, service, task, fullNetworks);
@@ -114,9 +114,10 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
     if (port.PublishMode === "host") return [port];
     const findExistingPort = () => before.find((old) => isSamePortEntry(old, port) && !chosenPorts.has(portKey(old)));
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
-    const published = requested ?? findExistingPort()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosenPorts);
-    if (published === undefined) return [];
-    const allocation = { ...port, PublishedPort: published };
+    const publishedPort =
+      requested ?? findExistingPort()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosenPorts);
+    if (publishedPort === undefined) return [];
+    const allocation = { ...port, PublishedPort: publishedPort };
     chosenPorts.add(portKey(allocation));
     return [allocation];
   });
@@ -137,8 +138,8 @@ function findFreePort(draft: Draft, protocol: string, chosenPorts: ReadonlySet<s
 
 function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[] {
   if (service.spec.EndpointSpec?.Mode === "dnsrr") return [];
-  const desired = new Set(getNetworks(service).map(({ Target }) => Target));
-  return [...desired].flatMap((target) => {
+  const desiredNetworkIds = new Set(getNetworks(service).map(({ Target }) => Target));
+  return [...desiredNetworkIds].flatMap((target) => {
     const network = draft.get("network", target);
     if (network === undefined || !hasVirtualIps(draft, target)) return [];
     const kept = service.endpoint.virtualIps.find(({ networkId }) => networkId === network.id);

@@ -19,7 +19,7 @@ import { getNetworks } from "../../store/index.ts";
  * Returns the reason why the service's new tasks must wait for a removed network. Returns undefined if they do not have
  * to wait.
  */
-export function findNetworkReuseWait(draft: Draft, service: Service): string | undefined {
+export function findNetworkReuseWaitReason(draft: Draft, service: Service): string | undefined {
   if (getNetworks(service).length === 0) return undefined;
   for (const removed of draft.find("network", "removed", "yes")) {
     for (const { Target } of getNetworks(service)) {

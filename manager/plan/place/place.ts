@@ -9,7 +9,7 @@ import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
-import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
+import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
 import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
 import { Host } from "../../../scheduler/host.ts";
 import { getDemand, getHostPorts } from "../../../scheduler/load.ts";
@@ -345,7 +345,7 @@ class GroupPlacer {
     if (supersededCopy !== undefined)
       return withExplanation(task, { text: describeSupersededCopy(supersededCopy), filters: [] });
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
-    if (gatewayAddress === undefined) return withExplanation(task, noAddressLeft);
+    if (gatewayAddress === undefined) return withExplanation(task, noAddressExplanation);
     const ports = assignHostPorts(this.#draft, task.ports, host);
     const status = { state: "assigned", timestamp: this.#cycle.now, message } as const;
     const next = {
@@ -397,10 +397,10 @@ function assignHostPorts(draft: Draft, ports: readonly PortConfig[], { load }: H
   const own = new Set(getHostPorts(ports));
   return ports.map((port) => {
     if (!needsDynamicPort(port)) return port;
-    const taken = (key: string): boolean => own.has(key) || load.ports.has(key) || isPortTaken(draft, key);
-    const bound = { ...port, PublishedPort: allocatePort(port.Protocol, taken) };
-    for (const key of getHostPorts([bound])) own.add(key);
-    return bound;
+    const isPortUnavailable = (key: string): boolean => own.has(key) || load.ports.has(key) || isPortTaken(draft, key);
+    const boundPort = { ...port, PublishedPort: allocatePort(port.Protocol, isPortUnavailable) };
+    for (const key of getHostPorts([boundPort])) own.add(key);
+    return boundPort;
   });
 }
 

@@ -161,7 +161,7 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
  * Returns the reasons why the volumes of the service's pending tasks cannot be located. The result is empty if any task
  * without a node is pending for a different reason.
  */
-export function volumeWaitReasons(service: Service, view: View): readonly string[] {
+export function getVolumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
   const slotTasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
   const volumeLocator = new SlotVolumeLocator(view, service, { in: (slot) => slotTasks.get(slot) ?? [] });

@@ -1,7 +1,7 @@
 import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexName } from "../../store/index.ts";
-import { BaseView, type IndexedView, type IsHidden } from "../../store/reads.ts";
+import { BaseView, type HiddenRowPredicate, type IndexedView } from "../../store/reads.ts";
 
 /**
  * Hides stored objects from the planner, or replaces them with placeholders. For a given object, the mask must always
@@ -45,7 +45,7 @@ export class MaskedView extends BaseView {
     table: Name,
     index: IndexName<Name>,
     key: string,
-    isHidden?: IsHidden<Name>,
+    isHidden?: HiddenRowPredicate<Name>,
   ): boolean {
     return this.#source.has(table, index, key, isHidden);
   }

@@ -13,7 +13,7 @@ export interface Load {
   readonly cores: readonly number[];
 }
 
-export interface Rescale {
+export interface ScalingDecision {
   readonly replicas: number;
   readonly reason: string;
 }
@@ -38,7 +38,7 @@ export class Autoscaler {
   #recentRecommendations: { readonly at: Instant; readonly replicas: number }[] = [];
 
   /** Returns undefined if the replica count should not change. */
-  evaluate({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
+  evaluate({ spec }: Pick<Service, "spec">, load: Load, now: Instant): ScalingDecision | undefined {
     const settings = getServiceSettings(spec).autoscale;
     const mode = getMode(spec.Mode);
     if (settings === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;

@@ -21,7 +21,7 @@ export interface NextRestart {
  * attempts would be so far apart that their number would never reach that limit.
  */
 export function getNextRestart(ended: Task, service: Service | undefined): NextRestart {
-  const delayMs = restartDelayMs(ended);
+  const delayMs = getRestartDelayMs(ended);
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };
   const backOff = service === undefined ? parseBackOff({}) : getServiceSettings(service.spec).backOff;
@@ -62,7 +62,7 @@ function wasStable({ status, spec }: Task, { stableAfterMs }: BackOff): boolean 
 }
 
 /** The policy's delay in milliseconds. */
-function restartDelayMs(task: Task): number {
+function getRestartDelayMs(task: Task): number {
   const delay = task.spec.RestartPolicy?.Delay;
   return delay === undefined ? times.restartDelayMs : delay / nanosPerMs;
 }

@@ -42,18 +42,18 @@ export function markUnreachableTasks(
  * - Tasks whose spec version differs from the version of the oldest running task.
  */
 export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
-  const live = tasks.filter((task) => !isTerminal(task));
-  const survivor = live.find((task) => task.status.state === "running" && task.away === undefined);
+  const liveTasks = tasks.filter((task) => !isTerminal(task));
+  const survivor = liveTasks.find((task) => task.status.state === "running" && task.away === undefined);
   if (survivor === undefined) return [];
   const candidates = [
-    ...live.filter((task) => task !== survivor && task.away === undefined),
-    ...getNewerUnreachableTasks(live, survivor),
+    ...liveTasks.filter((task) => task !== survivor && task.away === undefined),
+    ...getNewerUnreachableTasks(liveTasks, survivor),
   ];
   return candidates.filter((task) => task.specVersion === survivor.specVersion && task.replaces !== survivor.id);
 }
 
-function getNewerUnreachableTasks(live: readonly Task[], survivor: Task): readonly Task[] {
-  return live.slice(live.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
+function getNewerUnreachableTasks(liveTasks: readonly Task[], survivor: Task): readonly Task[] {
+  return liveTasks.slice(liveTasks.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
 }
 
 /**

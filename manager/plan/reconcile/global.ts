@@ -6,7 +6,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
-import { type Slot, slotsByNode } from "../index/slot.ts";
+import { groupSlotsByNode, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
 import type { ReconcileContext } from "./loss.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
@@ -17,7 +17,7 @@ export function reconcileGlobal(
   input: ReconcileContext & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
 ): ReconcileResult {
   const { service, tasks, nodes, view, now, disruptionBudget } = input;
-  const slots = slotsByNode(tasks);
+  const slots = groupSlotsByNode(tasks);
   const eligibleNodes = getEligibleNodes(service, nodes);
   const keptSlots = slots.filter(({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
   const ineligibleSlots = slots.filter((slot) => !keptSlots.includes(slot));
@@ -84,8 +84,8 @@ export function getEligibleNodes(service: Service, nodes: Iterable<Node>): Reado
 
 /** Stops the tasks on a node that is no longer eligible. The task history is kept until the node is removed. */
 function stopSlot(slot: Slot, view: View): readonly Action[] {
-  const member = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
-  return setDesiredStates(slot.tasks, member ? "shutdown" : "remove");
+  const nodeExists = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
+  return setDesiredStates(slot.tasks, nodeExists ? "shutdown" : "remove");
 }
 
 /**

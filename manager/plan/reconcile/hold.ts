@@ -45,10 +45,10 @@ export function reconcileHold(slot: Slot, service: Service): ReconcileResult | u
   if (newest === undefined || !isSuspended(slot)) return undefined;
   // Wait for a task that is still stopping, even if the service uses start-first updates. The old task and the new task
   // use the same volumes.
-  const stopping = slot.tasks.findLast(isStopping);
+  const stoppingTask = slot.tasks.findLast(isStopping);
   const start: StartAction =
-    stopping === undefined
+    stoppingTask === undefined
       ? { kind: "start", slot: slot.number, desired: "running" }
-      : { kind: "start", slot: slot.number, desired: "ready", startAfterTask: stopping.id };
+      : { kind: "start", slot: slot.number, desired: "ready", startAfterTask: stoppingTask.id };
   return { actions: [markAsUpdateStep(start, newest, service)], wakeAt: never };
 }

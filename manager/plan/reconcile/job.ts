@@ -3,7 +3,7 @@ import { getMaximum, getMinimum } from "../../../base/collections.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
-import { findLowestUnusedSlots, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnusedSlots, groupSlotsByNode, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isNodeRetained } from "./down-node.ts";
 import { acceptsNewTasks, getEligibleNodes } from "./global.ts";
@@ -27,7 +27,7 @@ export function reconcileReplicatedJob(
   input: JobInput & { readonly concurrent: number; readonly completions: number },
 ): JobResult {
   const { current, outdated } = splitByIteration(input);
-  const slots = slotsByNumber(current);
+  const slots = groupSlotsByNumber(current);
   const knownSlotNumbers = new Set(
     slots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ number }) => number),
   );
@@ -36,10 +36,10 @@ export function reconcileReplicatedJob(
   const startActions = findLowestUnusedSlots(0, Math.min(open, input.concurrent - activeCount), (number) =>
     knownSlotNumbers.has(number),
   ).map((slot) => ({ kind: "start", slot, desired: "complete" }) as const);
-  const past = retireTasks(outdated, ({ slot }) => slot < input.completions);
+  const retirementActions = retireTasks(outdated, ({ slot }) => slot < input.completions);
   const result = mergeResults([
     reconcileJobSlots(input, slots),
-    { actions: [...past, ...startActions], wakeAt: never },
+    { actions: [...retirementActions, ...startActions], wakeAt: never },
   ]);
   const requiredSlots = slots.filter(({ number }) => number < input.completions);
   return requiredSlots.length < input.completions ? result : { ...result, ...getRunOutcome(requiredSlots) };
@@ -50,17 +50,23 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const { service, view } = input;
   const { current, outdated } = splitByIteration(input);
   const eligibleNodes = getEligibleNodes(service, view.nodes());
-  const slots = slotsByNode(current);
+  const slots = groupSlotsByNode(current);
   const keptSlots = slots.filter(({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
-  const left = slots.filter((slot) => !keptSlots.includes(slot)).flatMap((slot) => slot.wanted.filter(isLive));
+  const tasksOnIneligibleNodes = slots
+    .filter((slot) => !keptSlots.includes(slot))
+    .flatMap((slot) => slot.wanted.filter(isLive));
   const knownSlotNumbers = new Set(
     keptSlots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId),
   );
   const startActions = [...eligibleNodes.values()]
     .filter((node) => acceptsNewTasks(node) && !knownSlotNumbers.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
-  const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
-  const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...startActions];
+  const retirementActions = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
+  const actions: readonly Action[] = [
+    ...retirementActions,
+    ...setDesiredStates(tasksOnIneligibleNodes, "shutdown"),
+    ...startActions,
+  ];
   const result = mergeResults([reconcileJobSlots(input, keptSlots), { actions, wakeAt: never }]);
   // A job run does not wait for nodes that have failed. If such a node returns and its task is still running, the task
   // continues.

@@ -28,9 +28,9 @@ export function move(
   const displacedTasks = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
-  const leaving = displacedTasks.at(-1);
-  if (leaving === undefined) return cancelUnneededMove(evaluations);
-  const isStartFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
+  const departingTask = displacedTasks.at(-1);
+  if (departingTask === undefined) return cancelUnneededMove(evaluations);
+  const isStartFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot);
   if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
@@ -38,7 +38,7 @@ export function move(
     return createMovingResult(setDesiredStates(tasksToStop, "shutdown"));
   }
   return isStartFirst
-    ? ensureSuccessor(slot, leaving, otherTasks, context)
+    ? ensureSuccessor(slot, departingTask, otherTasks, context)
     : stopFailedSiblings(slot, otherTasks, context);
 }
 
@@ -48,21 +48,21 @@ export function move(
  */
 function ensureSuccessor(
   slot: Slot,
-  leaving: Task,
+  departingTask: Task,
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult {
   const { service, view } = context;
   const otherTasks = evaluations.map(({ task }) => task);
   const last = otherTasks.at(-1);
-  const successor = { replaces: leaving.id, evacuates: true } as const;
+  const successor = { replaces: departingTask.id, evacuates: true } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !otherTasks.some(isLive) && !shouldRestart(last, slot.tasks)) {
     // The restart policy allows no more attempts, so keep the last failed successor to show its error. However, retry
     // if an update is in progress, because the update must reach every slot.
-    if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
+    if (!isUpdating(service) || !isOutdated(departingTask, service, view)) return { ...noActions, isMoving: false };
     const retryAction = { ...buildReplacement(slot, last, "ended", context), ...successor };
     return createMovingResult([
-      markAsUpdateStep(retryAction, leaving, service),
+      markAsUpdateStep(retryAction, departingTask, service),
       ...setDesiredStates(otherTasks, "shutdown"),
     ]);
   }
@@ -76,12 +76,12 @@ function ensureSuccessor(
   const live = otherTasks.filter(isLive);
   // Discard outdated successors. Also discard successors that wait for the old task to stop: with start-first, the old
   // task waits for its successor, so the two tasks would deadlock.
-  const staleTasks = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
+  const staleTasks = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === departingTask.id);
   if (staleTasks.length > 0) return createMovingResult(setDesiredStates(staleTasks, "shutdown"));
   if (live.length > 0) return createMovingResult([], wakeAt);
-  const count = leaving.restart === undefined ? {} : { restart: leaving.restart };
+  const count = departingTask.restart === undefined ? {} : { restart: departingTask.restart };
   const start = { kind: "start", slot: slot.number, desired: "running", ...successor, ...count } as const;
-  return createMovingResult([markAsUpdateStep(start, leaving, service)]);
+  return createMovingResult([markAsUpdateStep(start, departingTask, service)]);
 }
 
 /**
@@ -121,8 +121,8 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
  * Whether the restart policy allows replacing the task that is being moved. Earlier successors of this task are not
  * counted as restart attempts.
  */
-function allowsReplacement(leaving: Task, { tasks }: Slot): boolean {
-  return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));
+function allowsReplacement(departingTask: Task, { tasks }: Slot): boolean {
+  return shouldRestart(departingTask, tasks.slice(0, tasks.indexOf(departingTask) + 1));
 }
 
 function createMovingResult(actions: readonly Action[], wakeAt: Instant = never): MoveResult {

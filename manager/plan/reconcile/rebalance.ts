@@ -65,32 +65,33 @@ export function previewMoves(view: View, service: Service, now: Instant): readon
 function continueRebalance(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
   const { view, now } = context;
   const reason = getRebalanceBlockedReason(service);
-  const stopped = (cause: string, actions?: readonly Action[]): ReconcileResult =>
+  const stopRebalance = (cause: string, actions?: readonly Action[]): ReconcileResult =>
     finishRebalance({ ...status, state: "stopped", endedAt: now, message: `stopped: ${cause}` }, actions);
-  if (reason !== undefined) return stopped(`the service ${reason}`);
-  const created = [...view.tasksOfService(service.id)].filter((task) => isCreatedByRebalance(task, status));
-  const failed = created.find(exitedOnItsOwn);
-  if (failed !== undefined) return stopped(`task ${failed.id} failed on node ${failed.nodeId}`);
-  const unschedulableTasks = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
+  if (reason !== undefined) return stopRebalance(`the service ${reason}`);
+  const createdTasks = [...view.tasksOfService(service.id)].filter((task) => isCreatedByRebalance(task, status));
+  const failed = createdTasks.find(exitedOnItsOwn);
+  if (failed !== undefined) return stopRebalance(`task ${failed.id} failed on node ${failed.nodeId}`);
+  const unschedulableTasks = createdTasks.filter((task) => isUnplaced(task) && task.status.error !== undefined);
   const [first] = unschedulableTasks;
-  if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(unschedulableTasks, "shutdown"));
-  const abandoned = created.filter((task) => isAbandoned(task, service, context));
+  if (first !== undefined)
+    return stopRebalance(first.status.error ?? "", setDesiredStates(unschedulableTasks, "shutdown"));
+  const abandoned = createdTasks.filter((task) => isAbandonedMove(task, service, context));
   if (abandoned.length > 0) return { actions: setDesiredStates(abandoned, "shutdown"), wakeAt: never };
   const tasks = getPlacedTasks(view, service.id);
   const moves = computeMoves(service, getStayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};
-  const busyUntilTimes = created
+  const busyUntilTimes = createdTasks
     .flatMap((task) => getBusyUntil(task, Delay / nanosPerMs, view))
     .filter((until) => until > now);
-  const moved = created.filter((task) => task.status.runningAt !== undefined).length;
+  const movedCount = createdTasks.filter((task) => task.status.runningAt !== undefined).length;
   if (busyUntilTimes.length === 0 && moves.length === 0) {
-    const message = `moved ${moved} ${moved === 1 ? "task" : "tasks"}`;
+    const message = `moved ${movedCount} ${movedCount === 1 ? "task" : "tasks"}`;
     return finishRebalance({ ...status, state: "completed", endedAt: now, message });
   }
   const remainingParallelism = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busyUntilTimes.length);
   // New tasks are scheduled later in this cycle. Check again shortly afterwards to see whether they were assigned to a
   // node.
-  const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
+  const recheckAt = createdTasks.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
   return {
     actions: moves.slice(0, remainingParallelism).map(toStartAction),
     wakeAt: getMinimum([recheckAt, ...busyUntilTimes]),
@@ -114,7 +115,7 @@ function isCreatedByRebalance(task: Task, { startedAt }: RebalanceStatus): boole
  * Whether a move must be abandoned, because the destination node has been down for too long and the original task is
  * still live.
  */
-function isAbandoned(task: Task, service: Service, { view, now }: RebalanceContext): boolean {
+function isAbandonedMove(task: Task, service: Service, { view, now }: RebalanceContext): boolean {
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!isLive(task) || old === undefined || !isLive(old) || node === undefined) return false;

@@ -5,7 +5,7 @@ import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
-import { findLowestUnusedSlots, type Slot, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isSuspended, reconcileHold } from "./hold.ts";
 import { evaluateSlot, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
@@ -25,7 +25,7 @@ export function reconcileReplicated(
   },
 ): ReconcileResult {
   const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
-  const slots = slotsByNumber(tasks);
+  const slots = groupSlotsByNumber(tasks);
   const filledSlots = slots.filter(
     (slot) => slot.wanted.length > 0 || isSuspended(slot) || hasExitedPermanently(slot, service),
   );
@@ -48,7 +48,7 @@ export function reconcileReplicated(
   }
   const repairs = evaluations.map((slot) => repairOrMove(slot, input));
   const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
-  const leaving = repairs.filter(({ isMoving }) => isMoving).map(({ slot }) => slot);
+  const movingSlots = repairs.filter(({ isMoving }) => isMoving).map(({ slot }) => slot);
   const updatableSlots = repairs
     .filter((result) => result.actions.length === 0 && !result.isMoving)
     .map(({ slot }) => slot);
@@ -67,7 +67,7 @@ export function reconcileReplicated(
       service,
       slots: kept,
       steady: updatableSlots,
-      leaving,
+      leaving: movingSlots,
       vacant: vacantSlots.length,
       view,
       now,
@@ -154,6 +154,6 @@ function getSurplusSlots(
   kept: readonly Slot[],
   vacantSlots: readonly number[],
 ): readonly Slot[] {
-  const staying = new Set([...kept.map(({ number }) => number), ...vacantSlots]);
-  return slots.filter(({ number }) => !staying.has(number));
+  const keptSlotNumbers = new Set([...kept.map(({ number }) => number), ...vacantSlots]);
+  return slots.filter(({ number }) => !keptSlotNumbers.has(number));
 }

@@ -51,7 +51,7 @@ export interface UpdateInput {
  * the state of the tasks that the update created.
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
-  const { service, steady, leaving = [] } = input;
+  const { service, steady, leaving: movingSlots = [] } = input;
   // Only slots with several tasks can have both an old task to stop and a new task to take over.
   const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
   const handovers = new Map(slotsWithMultipleTasks.map((slot) => [slot, stopReplacedTasks(slot, input)]));
@@ -60,7 +60,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   if (state === "paused" || state === "rollback_paused") return stopped;
   const dirty = steady.filter((slot) => needsUpdate(slot, input));
   const running = state === "updating" || state === "rollback_started";
-  if (!running && dirty.length === 0 && !leaving.some((slot) => needsUpdate(slot, input))) return stopped;
+  if (!running && dirty.length === 0 && !movingSlots.some((slot) => needsUpdate(slot, input))) return stopped;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
   return mergeResults([stopped, advanceUpdate(input, { dirty, free })]);
 }
@@ -82,10 +82,10 @@ function advanceUpdate(
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
-  const freeSlots =
+  const remainingParallelism =
     (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyTasks.length);
   const candidateSteps = free.map((slot) => buildUpdateStep(slot, config, input));
-  const startedSteps = selectSteps(candidateSteps, freeSlots, input.disruptionBudget);
+  const startedSteps = selectSteps(candidateSteps, remainingParallelism, input.disruptionBudget);
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
     { actions: statusActions, wakeAt: never },
@@ -99,13 +99,13 @@ function advanceUpdate(
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
 function selectSteps(
   steps: readonly ReconcileResult[],
-  freeSlots: number,
+  remainingParallelism: number,
   disruptionBudget: DisruptionBudget,
 ): readonly ReconcileResult[] {
   const candidateSteps: ReconcileResult[] = [];
   for (const step of steps) {
     const stopped = step.actions.flatMap((action) => (action.kind === "want" ? [action.task] : []));
-    if (candidateSteps.length < freeSlots && step.actions.length > 0 && disruptionBudget.take(stopped))
+    if (candidateSteps.length < remainingParallelism && step.actions.length > 0 && disruptionBudget.take(stopped))
       candidateSteps.push(step);
   }
   return candidateSteps;
@@ -160,10 +160,10 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
  * moved task stops while any task is on a down node (`away`), because it is not yet clear which task to keep.
  */
 function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
-  const reachable = upToDateTasks.filter((task) => task.away === undefined);
-  const successor = reachable.find(({ replaces }) => reachable.some(({ id }) => id === replaces));
-  if (reachable.length < upToDateTasks.length) {
-    return successor?.status.state === "running" ? reachable.filter(({ id }) => id === successor.replaces) : [];
+  const reachableTasks = upToDateTasks.filter((task) => task.away === undefined);
+  const successor = reachableTasks.find(({ replaces }) => reachableTasks.some(({ id }) => id === replaces));
+  if (reachableTasks.length < upToDateTasks.length) {
+    return successor?.status.state === "running" ? reachableTasks.filter(({ id }) => id === successor.replaces) : [];
   }
   if (successor === undefined) return upToDateTasks.filter((task) => task !== survivor);
   return successor.status.state === "running" ? upToDateTasks.filter((task) => task !== successor) : [];
@@ -304,11 +304,11 @@ function handleFailure(service: Service, status: UpdateStatus, config: UpdateCon
   const isRollingBack = status.state === "rollback_started";
   const message = `${wantsRollback && isRollingBack ? "rollback" : "update"} paused ${cause}`;
   const state = isRollingBack ? "rollback_paused" : "paused";
-  const paused: UpdateStatus = { ...status, state, message, failure: describeTaskFailure(task) };
+  const pausedStatus: UpdateStatus = { ...status, state, message, failure: describeTaskFailure(task) };
   if (wantsRollback && !isRollingBack && service.previousSpec !== undefined) {
-    return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused };
+    return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused: pausedStatus };
   }
-  return { kind: "updateStatus", status: paused };
+  return { kind: "updateStatus", status: pausedStatus };
 }
 
 /** Completes the update once all slots are running the new spec and the monitor period of the last slot has elapsed. */
@@ -322,11 +322,11 @@ function completeUpdate(
   // Some slots have actions in this pass, so the planner will run again immediately.
   if (vacant > 0 || steady.length < slots.length) return noActions;
   const live = slots.flatMap(getActiveTasks);
-  const outdated = live.some((task) => isOutdated(task, service, view));
-  const starting = live.some(
+  const hasOutdatedTasks = live.some((task) => isOutdated(task, service, view));
+  const hasStartingTasks = live.some(
     (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
   );
-  if (outdated || starting) return noActions;
+  if (hasOutdatedTasks || hasStartingTasks) return noActions;
   const dueAt = Math.max(0, getMaximum(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";

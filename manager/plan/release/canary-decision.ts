@@ -28,7 +28,7 @@ export type CanaryDecision = { readonly kind: "wait" } | { readonly kind: "promo
  * The minimum number of errors needed to fail a canary before its observation period ends. A smaller number of errors
  * among the first requests could be a coincidence.
  */
-const earlyFailureErrorsMin = 10;
+const minErrorsForEarlyFailure = 10;
 
 /** Decides whether a canary update is promoted or fails. Canary tasks that exit are handled by the planner instead. */
 export function evaluateCanary(
@@ -40,11 +40,12 @@ export function evaluateCanary(
   const { requests = 0, errors = 0, since = 0, isCurrent = true } = responses ?? {};
   // The observation period restarts when a canary task is replaced, and after a leader change.
   const startedAt = getMaximum([since, ...running.map(({ status }) => status.runningAt ?? now)]);
-  const isDue = promoteAfterMs !== undefined && running.length > 0 && isCurrent && now >= startedAt + promoteAfterMs;
+  const isPromotionDue =
+    promoteAfterMs !== undefined && running.length > 0 && isCurrent && now >= startedAt + promoteAfterMs;
   const summary = `${errors} of ${requests} responses had a 5xx status`;
-  if (errors > requests * maxErrorRate && (isDue || errors >= earlyFailureErrorsMin))
+  if (errors > requests * maxErrorRate && (isPromotionDue || errors >= minErrorsForEarlyFailure))
     return { kind: "fail", reason: `${summary} (limit: ${Number((maxErrorRate * 100).toFixed(3))}%)` };
-  if (!isDue) return { kind: "wait" };
+  if (!isPromotionDue) return { kind: "wait" };
   const healthSummary = `healthy for ${formatWaitTime(promoteAfterMs)}`;
   return { kind: "promote", reason: responses === undefined ? healthSummary : `${healthSummary}; ${summary}` };
 }

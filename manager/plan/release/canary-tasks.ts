@@ -6,7 +6,7 @@ import { type HeldService, isHeld } from "../../../model/release/hold.ts";
 import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
-import { slotsByNumber } from "../index/slot.ts";
+import { groupSlotsByNumber } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { setPhase, setStatus } from "./status.ts";
@@ -91,7 +91,7 @@ function handleExits(exitedCanaries: readonly Task[], { maxRestarts }: Canary, s
 /** Returns the slots that get a canary task. Slots that already have a canary task come first. */
 function selectSlots(replicas: readonly Task[], canaries: readonly Task[], count: number): ReadonlySet<number> {
   const taken = new Set(canaries.map(({ slot }) => slot));
-  const slots = slotsByNumber(replicas).map(({ number }) => number);
+  const slots = groupSlotsByNumber(replicas).map(({ number }) => number);
   slots.sort((left, right) => Number(taken.has(right)) - Number(taken.has(left)) || left - right);
   return new Set(slots.slice(0, count));
 }

@@ -38,8 +38,8 @@ function getAwaitedEvent(service: Service, view: View): string | undefined {
     // Like `stack deploy`, do not wait for the next run of a scheduled job.
     if (runs !== undefined) return undefined;
     const run = tasks.filter((task) => task.jobIteration === jobIteration);
-    const completed = run.filter(({ status }) => status.state === "complete").length;
-    const isDone = completed >= (mode.kind === "replicated-job" ? mode.completions : 1) && !run.some(isLive);
+    const completedCount = run.filter(({ status }) => status.state === "complete").length;
+    const isDone = completedCount >= (mode.kind === "replicated-job" ? mode.completions : 1) && !run.some(isLive);
     return isDone ? undefined : "complete";
   }
   // `stack deploy` does not wait for a service without replicas either.

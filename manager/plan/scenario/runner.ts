@@ -119,10 +119,10 @@ export class ScenarioRunner {
   #join(name: string): readonly string[] {
     const nodeId = asId<"node">(name);
     const manager = { raftId: Number(name.slice(1)), address: name };
-    const joined = name.startsWith("m")
+    const joinOutput = name.startsWith("m")
       ? this.#show(this.world.turn([joinCommand(name, "manager"), { kind: "setManager", nodeId, manager }]))
       : this.#command(joinCommand(name, "worker"));
-    return [...joined, ...this.#show(this.world.observe(nodeStatus(asId(name), "ready")))];
+    return [...joinOutput, ...this.#show(this.world.observe(nodeStatus(asId(name), "ready")))];
   }
 
   #update(
@@ -252,8 +252,11 @@ export class ScenarioRunner {
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const error = exitCode === undefined ? taskError : `task: non-zero exit (${exitCode})`;
       // Only a task that had a container has an exit code.
-      const more = { ...(error !== undefined && { error }), ...(exitCode !== undefined && { containerId: task.id }) };
-      return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
+      const extraFields = {
+        ...(error !== undefined && { error }),
+        ...(exitCode !== undefined && { containerId: task.id }),
+      };
+      return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, extraFields); // The cast trusts the state name in the scenario file.
     });
     return this.#show(this.world.observe(...observations));
   }
@@ -261,10 +264,10 @@ export class ScenarioRunner {
   /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
   #reconnectNode(nodeId: NodeId): readonly string[] {
     const reconnectOutput = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
-    const accepted = this.world.state
+    const acceptedTasks = this.world.state
       .tasksOfNode(nodeId)
       .filter((task) => compareStates(task.status.state, "accepted") >= 0);
-    const reports = accepted.map((task) => this.#buildReport(nodeId, task, task.status.state));
+    const reports = acceptedTasks.map((task) => this.#buildReport(nodeId, task, task.status.state));
     return [...reconnectOutput, ...this.#show(this.world.observe(...reports))];
   }
 
@@ -272,9 +275,9 @@ export class ScenarioRunner {
     nodeId: NodeId,
     task: Task,
     state: TaskState,
-    more: { readonly error?: string; readonly containerId?: string } = {},
+    extraFields: { readonly error?: string; readonly containerId?: string } = {},
   ) {
-    const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...more };
+    const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...extraFields };
     return { kind: "reports", nodeId, reports: [report] } as const;
   }
 
@@ -337,8 +340,8 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
   if (key === "named") return { ...before, genericResources: [...genericResources, ...named] };
   if (key !== "counted") return before;
-  const counted = { DiscreteResourceSpec: { Kind: kind, Value: Number(amount) } };
-  return { ...before, genericResources: [...genericResources, counted] };
+  const discreteResource = { DiscreteResourceSpec: { Kind: kind, Value: Number(amount) } };
+  return { ...before, genericResources: [...genericResources, discreteResource] };
 }
 
 function parseAvailability(arg: string): NodeSpec["Availability"] {

@@ -162,8 +162,13 @@ function parseRestartPolicy(
 
 /** Parses `8080:80` or `8080:80:host`. If the published port is 0, the planner assigns it. */
 function port(published: string, target: string, mode: string): PortConfig {
-  const chosen = published === "0" ? {} : { PublishedPort: Number(published) };
-  return { Protocol: "tcp", TargetPort: Number(target), PublishMode: mode === "host" ? "host" : "ingress", ...chosen };
+  const publishedPortField = published === "0" ? {} : { PublishedPort: Number(published) };
+  return {
+    Protocol: "tcp",
+    TargetPort: Number(target),
+    PublishMode: mode === "host" ? "host" : "ingress",
+    ...publishedPortField,
+  };
 }
 
 /** Parses `data:/data` or `data:/data:other-driver`. */
