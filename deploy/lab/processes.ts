@@ -43,7 +43,9 @@ export function findHostProcesses(table: readonly ProcessInfo[], host: Pick<Host
   return {
     init,
     engine: daemons.find((row) => basename(row.argv[0] ?? "") === "dockerd"),
-    agent: daemons.find((row) => row.argv.some((word) => /\/daemon\/main\.(ts|cjs)$/.test(word))),
+    agent: daemons.find(
+      ({ argv }) => argv.some((word) => /\/daemon\/main\.(ts|cjs)$/.test(word)) && !argv.includes("--standby-dns"),
+    ),
     all: findNamespaceProcesses(table, init),
   };
 }

@@ -43,15 +43,19 @@ async function hasStandbyTable(): Promise<boolean> {
 test("the standby resolver answers DNS queries while skeind is down, and skeind takes over again after the standby resolver is killed", async () => {
   const client = await createService("early");
   const stateDirectory = `${lab.host("w2").stateDirectory}/skein`;
+  // The standby resolver serves only the tasks in the saved state, and the worker saves its state after a delay.
+  const findTask = ["grep", "--quiet", client, `${stateDirectory}/worker/worker.journal`];
+  await eventually("the worker to save the task", async () => (await lab.exec("w2", findTask)).code === 0);
   const command = [process.execPath, `${root}/daemon/main.ts`, "--standby-dns", "--state-dir", stateDirectory];
   const started = await lab.exec("w2", ["sh", "-c", '"$@" >/dev/null 2>&1 & echo $!', "sh", ...command]);
   try {
     await eventually("the standby resolver to start", hasStandbyTable);
     await createService("late");
-    await eventually("a record that was created after the start", () => canResolve(client, "tasks.late"));
-    await lab.killAgent("w2");
+    await eventually("skeind to resolve the new service", () => canResolve(client, "tasks.late"));
+    // A graceful stop saves the latest assignments, which the standby resolver then loads.
+    await lab.stopAgent("w2");
     expect(await canResolve(client, "early")).toBe(true);
-    expect(await canResolve(client, "tasks.late")).toBe(true);
+    await eventually("a record that was created after the start", () => canResolve(client, "tasks.late"));
   } finally {
     await lab.exec("w2", ["kill", "-KILL", started.stdout.trim()]);
   }
