@@ -114,13 +114,13 @@ test("changes the encryption secret only when the key generation number changes"
 });
 
 test.each([
-  ["skein.encrypt", "yes"],
-  ["skein.encryption-port", "4789"],
-  ["skein.encryption-port", "65536"],
-  ["skein.encryption-generation", "-1"],
-])("rejects the invalid label %s=%s", (name, value) => {
+  ["skein.encrypt", "yes", "must be"],
+  ["skein.encryption-port", "4789", "is not"],
+  ["skein.encryption-port", "65536", "is not"],
+  ["skein.encryption-generation", "-1", "is not"],
+])("rejects the invalid label %s=%s", (name, value, reason) => {
   const harness = swarm();
-  expect(() => harness.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" is n`);
+  expect(() => harness.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" ${reason}`);
   expect(harness.state.cluster()?.spec.Labels).toEqual({});
 });
 
