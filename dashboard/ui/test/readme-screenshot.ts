@@ -8,7 +8,7 @@ import { startBrowser } from "./browser.ts";
 
 const browser = await startBrowser();
 try {
-  const page = await browser.newPage({ viewport: { width: 1400, height: 600 } });
+  const page = await browser.newPage({ viewport: { width: 1600, height: 760 } });
   await page.goto(process.argv[2] ?? "");
   await page.getByRole("link", { name: "counter", exact: true }).waitFor();
   await page.waitForTimeout(3_000); // A fixed delay for the node metrics to load is good enough for a screenshot.
