@@ -21,7 +21,7 @@ interface DialState {
   exclusiveUntil: number;
   endedAt: number;
   /**
-   * A random tie-breaker that is chosen anew for each search. Without it, all workers that lost the same leader would
+   * A random tie-breaker that is chosen again for each search. Without it, all workers that lost the same leader would
    * dial the same follower first.
    */
   tieBreaker: number;

@@ -81,7 +81,7 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
   // After a new cluster has been forced, respond with "removed" only if the caller belonged to the old cluster. Members
-  // that joined later also call the old IDs while they replay the log, and must not be told that they were removed.
+  // that joined later also call the old IDs while they replay the log, and must not receive a removal notice.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);

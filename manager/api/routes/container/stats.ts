@@ -32,7 +32,7 @@ interface EventSubscription {
  * for the container list. The list for `docker ps` must contain only local containers, because scripts remove the
  * containers in that list.
  *
- * The two commands are told apart by how they use connections. Every docker command pings first, and then sends its
+ * The two commands differ in how they use connections. Every docker command pings first, and then sends its
  * next request on the same connection. For `docker ps`, the next request is the container list. For `docker stats`, it
  * is the endless event stream, so `docker stats` must open a new connection for the container list.
  */
