@@ -101,5 +101,9 @@ function flattenFields(object: string, value: unknown, field = ""): readonly Raw
 }
 
 function summarizeTask({ Status, DesiredState }: Task): string {
+  // After a constraint change, Swarm's updater races with its constraint enforcer, which runs whenever the task's node
+  // is updated, for example by a concurrent sequence. The winner decides the old task's state, so both states are equal
+  // here. Skein always shuts the task down.
+  if (Status.Err === "assigned node no longer meets constraints") return `shutdown/${DesiredState}`;
   return `${Status.State}/${DesiredState}${Status.Err === undefined ? "" : ` (${Status.Err})`}`;
 }

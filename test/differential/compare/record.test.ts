@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { listUnreadyContainers, pendingChanges } from "../observe/convergence.ts";
-import type { Snapshot } from "../observe/snapshot.ts";
+import type { Snapshot, Task } from "../observe/snapshot.ts";
 import { type Observation, type StepRecord, unexpectedDifferences } from "./record.ts";
 import { failureReport } from "./report.ts";
 
@@ -100,6 +100,32 @@ describe("the comparison", () => {
     const withIsolation = (value: string) => withJsonReplacement(swarm, '"Env"', `"Isolation":"${value}","Env"`);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("default") })).toEqual([]);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("process") })).toHaveLength(1);
+  });
+
+  describe("of a task that was replaced after a constraint change", () => {
+    const withReplacedTask = (side: Observation, Status: Task["Status"]): Observation => {
+      const { tasks } = side.snapshot;
+      const earlier = { ID: "r".repeat(25), CreatedAt: "2025-01-01T00:00:00Z", DesiredState: "shutdown", Status };
+      return {
+        ...side,
+        snapshot: { ...side.snapshot, tasks: [...tasks.map((task) => ({ ...task, ...earlier })), ...tasks] },
+      };
+    };
+    const findPaths = (inSkein: Task["Status"], inSwarm: Task["Status"]) =>
+      unexpectedDifferences({
+        ...record,
+        skein: withReplacedTask(skein, inSkein),
+        swarm: withReplacedTask(swarm, inSwarm),
+      }).map(({ path }) => path);
+    const shutDown = { State: "shutdown" };
+
+    test("accepts that Swarm's constraint enforcer rejected the task before the update stopped it", () => {
+      expect(findPaths(shutDown, { State: "rejected", Err: "assigned node no longer meets constraints" })).toEqual([]);
+    });
+
+    test("reports a rejection for any other reason", () => {
+      expect(findPaths(shutDown, { State: "rejected", Err: "No such image" })).toEqual(["task s1-web.1: history"]);
+    });
   });
 
   test("reports the seed, the difference and all commands", () => {

@@ -149,7 +149,8 @@ const changes: readonly Change[] = [
     return port === undefined ? undefined : `--publish-rm ${hostPort(port)}`;
   },
   (_, service) => {
-    if (service.kind === "global") return undefined;
+    // Swarm can run two tasks in one slot if its constraint enforcer rejects the old task during a start-first update.
+    if (service.kind === "global" || service.isStartFirst) return undefined;
     const from = service.node;
     service.node = from === "manager" ? "worker" : "manager";
     return `--constraint-rm node.role==${from} --constraint-add node.role==${service.node}`;
