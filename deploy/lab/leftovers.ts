@@ -9,15 +9,24 @@ import { readProcesses } from "./processes.ts";
 export function findLeftovers(lab: string): readonly string[] {
   const paths = getLabPaths(lab);
   const processes = readProcesses().filter((row) => row.mark.startsWith(`${lab}/`) && row.state !== "Z");
-  const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n");
-  const labPrefixes = [paths.runDirectory, paths.stateDirectory, `/run/netns/${paths.netnsPrefix}`];
   return [
     ...processes.map((row) => `process ${row.pid}: ${row.argv.join(" ")}`),
     ...listNetns(lab).map((netns) => `network namespace ${netns}`),
-    ...mounts.filter((line) => labPrefixes.some((path) => line.includes(` ${path}`))).map((line) => `mount ${line}`),
+    ...findLabMounts(readFileSync("/proc/self/mounts", "utf8"), lab).map((line) => `mount ${line}`),
     ...[paths.runDirectory, paths.stateDirectory].filter(existsSync).map((path) => `directory ${path}`),
     ...findCgroupPaths(paths.cgroup).map((path) => `cgroup ${path}`),
   ];
+}
+
+/** Returns the lines of a mount table whose mount point belongs to the lab. */
+export function findLabMounts(mountTable: string, lab: string): readonly string[] {
+  const { runDirectory, stateDirectory, netnsPrefix } = getLabPaths(lab);
+  // Match whole directory names, because the name of one lab can be a prefix of another, such as e2e and e2eb.
+  const prefixes = [`${runDirectory}/`, `${stateDirectory}/`, `/run/netns/${netnsPrefix}`];
+  return mountTable.split("\n").filter((line) => {
+    const [, mountPoint] = line.split(" ");
+    return prefixes.some((prefix) => `${mountPoint}/`.startsWith(prefix));
+  });
 }
 
 /** The network namespaces of a lab. */
