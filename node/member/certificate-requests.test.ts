@@ -20,7 +20,9 @@ import { signOwnCertificate } from "../certificates/self-signing.ts";
 import { createLogger } from "../log.ts";
 import type { Identity } from "../state/identity.ts";
 import { Member } from "./member.ts";
-import type { WorkerContext } from "./worker-handle.ts";
+import type { StartWorker } from "./worker-handle.ts";
+
+type WorkerContext = Parameters<StartWorker>[0];
 
 /*
  * Tests concurrent certificate requests. A node has several reasons to request a certificate, and they can occur at the
