@@ -523,6 +523,15 @@ describe("with the real planner", () => {
     await user.waitForText("No changes");
   });
 
+  test("opens the whole stack in the editor from a service, so that pruning keeps the other services", async () => {
+    await user.open("web", "Compose");
+    await user.press("Edit and deploy");
+    await page.getByLabel("Remove services that are not in the file").check();
+    const plan = await user.plan();
+    expect(plan.filter((line) => line.startsWith("remove service"))).toEqual([]);
+    await user.waitForText("No changes");
+  });
+
   test("shows update progress and rolls the update back", async () => {
     await user.open("web");
     await updateWeb("--image=shop/web:1.5");

@@ -1,14 +1,13 @@
 import { type ReactNode, useMemo } from "react";
-import { useLocation } from "wouter";
 import { exportCompose } from "../../../../cli/compose/export/stack.ts";
 import type { Service } from "../../../../model/api/responses.ts";
 import { CommandLine, CopyButton, LoadingOrError } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
+import { useEditStack } from "../components/stack/use-edit-stack.ts";
+import { RequestErrors } from "../components/volume/shared.tsx";
 import { withFilters } from "../data/api.ts";
 import { useRole } from "../data/navigation.ts";
 import { useFetch } from "../data/use-fetch.ts";
-import { deployment } from "./deployment.ts";
-import { emptyDraft } from "./draft.ts";
 import { useNetworks } from "./networks.ts";
 
 interface ComposeTextProps {
@@ -37,17 +36,13 @@ function ExportedCompose({
   const { data: networks, error } = useNetworks(specs);
   const text = useMemo(() => networks && exportCompose(specs, networks), [specs, networks]);
   const mayDeploy = useRole("deploy");
-  const [, navigate] = useLocation();
+  const editOperation = useEditStack(stack);
   if (text === undefined) return <LoadingOrError error={error} />;
-  const edit = (): void => {
-    deployment.edit({ ...emptyDraft, stack, text, shouldPull: false });
-    navigate("/deploy");
-  };
   return (
     <>
       <div className="tools">
         {mayDeploy && stack !== "" && (
-          <button type="button" onClick={edit}>
+          <button type="button" aria-busy={editOperation.isBusy} onClick={editOperation.start}>
             Edit and deploy
           </button>
         )}
@@ -55,6 +50,7 @@ function ExportedCompose({
         {stack !== "" && <CommandLine text={`skein stack export ${quoteShellArgument(stack)}`} />}
         {!mayDeploy && <span className="soft">Your role cannot view environment variable values.</span>}
       </div>
+      <RequestErrors errors={[editOperation.error]} />
       <pre className="spec">{text}</pre>
     </>
   );

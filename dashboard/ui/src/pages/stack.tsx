@@ -1,5 +1,5 @@
 import { Pencil, Trash2 } from "lucide-react";
-import { type ReactNode, useEffect, useEffectEvent } from "react";
+import type { ReactNode } from "react";
 import { useLocation } from "wouter";
 import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
@@ -10,6 +10,7 @@ import { ServiceTable } from "../components/service/service-table.tsx";
 import { StackMap } from "../components/service/stack-map.tsx";
 import { StackResources } from "../components/stack/resources.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
+import { useEditStack } from "../components/stack/use-edit-stack.ts";
 import { useRoutes } from "../components/stack/use-routes.ts";
 import { Tabs } from "../components/tabs.tsx";
 import { Card, PageHeader } from "../components/ui/layout.tsx";
@@ -20,7 +21,6 @@ import { useCluster } from "../data/live.ts";
 import { getStackPath } from "../data/navigation.ts";
 import { usePermission } from "../data/permission.ts";
 import { sortByDistanceFromPublishedPorts } from "../data/stack-graph.ts";
-import { useOperation } from "../data/use-operation.ts";
 
 /** The first tab has the path "map", so that existing links keep working. */
 const tabNames = { map: "Services", resources: "Resources", compose: "Compose" };
@@ -29,15 +29,9 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   const cluster = useCluster();
   const [, navigate] = useLocation();
   const mayDeploy = usePermission("deploy", name);
-  const editOperation = useOperation(`Edit ${name}`);
-  const cancelEditing = useEffectEvent(editOperation.cancel);
-  useEffect(() => () => cancelEditing(), []);
+  const editOperation = useEditStack(name);
   if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
-  const edit = async (signal: AbortSignal): Promise<void> => {
-    await (await import("../components/stack/edit-stack.ts")).loadIntoEditor(name, signal);
-    navigate("/deploy");
-  };
   const remove = async (signal: AbortSignal): Promise<void> => {
     await (await import("../compose/remove-stack.ts")).remove(name, signal);
     navigate("/stacks");
@@ -47,12 +41,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
       <PageHeader title={name} parents={[["Stacks", "/stacks"]]} status={<StackHealth rows={rows} />}>
         {/* Hide this button on the compose tab, which has its own edit button. */}
         {mayDeploy && rows.length > 0 && tab !== "compose" && (
-          <button
-            type="button"
-            className="primary"
-            aria-busy={editOperation.isBusy}
-            onClick={() => void editOperation.start(edit)}
-          >
+          <button type="button" className="primary" aria-busy={editOperation.isBusy} onClick={editOperation.start}>
             <Pencil /> Edit and deploy
           </button>
         )}
