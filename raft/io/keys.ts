@@ -57,7 +57,7 @@ export class KeyRing {
   }
 
   #add(key: Key): string {
-    const name = keyName(computeKeyId(key));
+    const name = keyName(keyIdOf(key));
     this.#keysByName.set(name, key);
     return name;
   }
@@ -67,7 +67,7 @@ export class KeyRing {
  * Returns the key ID that is stored in file headers. The key cannot be derived from the ID. An ID of eight zero bytes
  * means that the file is unencrypted.
  */
-export function computeKeyId(key: Key): Buffer {
+export function keyIdOf(key: Key): Buffer {
   if (key === undefined) return Buffer.alloc(8);
   requireKey(key);
   return createHash("sha256").update("raft-ts key id").update(key).digest().subarray(0, 8);
@@ -75,7 +75,7 @@ export function computeKeyId(key: Key): Buffer {
 
 /** Returns the name of a key as it appears in `keysInUse` and in errors. The name does not reveal the key. */
 export function nameOfKey(key: Uint8Array): string {
-  return keyName(computeKeyId(key));
+  return keyName(keyIdOf(key));
 }
 
 /** Throws OptionInvalidError unless the key has the right length. */
@@ -96,7 +96,7 @@ export function keyName(id: Buffer): string {
  * Returns a KeyObject for speed. If the key were passed as raw bytes, each cipher would create its own KeyObject. That
  * takes three times as long as encrypting a small record.
  */
-export function deriveFileKey(key: Key, salt: Buffer): KeyObject | undefined {
+export function fileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;
   return createSecretKey(Buffer.from(hkdfSync("sha256", key, salt, "raft-ts file", 32)));
 }

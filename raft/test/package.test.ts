@@ -84,6 +84,48 @@ test("runs the README's counter example from the `npm pack` output", async () =>
   expect(stdout).toBe("42,42,42 function,16,true,true\n");
 }, 120_000);
 
+/** The values that each entry point exported in 6b3cf54. Programs depend on them, so never remove or rename one. */
+const releasedExports = {
+  "raft-ts": ["addRaftService", "startRaft"],
+  "raft-ts/errors": [
+    "CatchUpTimeoutError",
+    "ChangeInvalidError",
+    "ChangePendingError",
+    "DamagedError",
+    "DiskError",
+    "DiskFullError",
+    "KeyMissingError",
+    "MemberExistsError",
+    "MemberUnknownError",
+    "NotLeaderError",
+    "OptionInvalidError",
+    "OutcomeUnknownError",
+    "PeerRemovedError",
+    "ProposalTooLargeError",
+    "QueueFullError",
+    "RaftError",
+    "StoppedError",
+    "TransferFailedError",
+  ],
+  "raft-ts/keys": ["KeyRing", "fileKey", "keyBytes", "keyIdOf", "keyName", "nameOfKey", "plain", "requireKey"],
+  "raft-ts/files": ["isNoSpace", "readExactly", "readWhole", "realFiles", "removeTemporaries", "writeAll"],
+  "raft-ts/core": ["RaftCore"],
+  "raft-ts/core/types": ["nobody"],
+};
+
+test.each(Object.entries(releasedExports))(
+  "keeps every released export of %s",
+  async (entryPoint, names) => {
+    const script = "console.log(JSON.stringify(Object.keys(await import(process.argv[1]))))";
+    const { stdout } = await run(process.execPath, ["--input-type=module", "--eval", script, entryPoint], {
+      cwd: project,
+      env: {},
+    });
+    expect(JSON.parse(stdout)).toEqual(expect.arrayContaining(names));
+  },
+  60_000,
+);
+
 test("type-checks the published .d.ts files in strict mode without the package's sources", async () => {
   const compilerOptions = {
     target: "es2024",

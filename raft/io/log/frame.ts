@@ -1,6 +1,6 @@
 import { type CipherGCM, createCipheriv, createDecipheriv, type KeyObject } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { computeKeyId, deriveFileKey, type Key, type KeyRing, keyName } from "../keys.ts";
+import { fileKey, type Key, type KeyRing, keyIdOf, keyName } from "../keys.ts";
 
 /**
  * The type codes of frames, and of the records inside a batch frame. These codes are stored on disk, so never reuse a
@@ -71,7 +71,7 @@ export const saltBytes = 16;
 
 /** The salt must be random and unique to this file. */
 export function createFileContext(file: NewFile, salt: Buffer): FileContext {
-  return { ...file, salt, keyId: computeKeyId(file.key), key: deriveFileKey(file.key, salt) };
+  return { ...file, salt, keyId: keyIdOf(file.key), key: fileKey(file.key, salt) };
 }
 
 export function encodeFileHeader(fileContext: FileContext): Buffer {
@@ -110,7 +110,7 @@ export function decodeFileHeader(
     sequence: bytes.readUInt32LE(8),
     previousChain: bytes.readUInt32LE(12),
     keyId,
-    key: deriveFileKey(found.key, salt),
+    key: fileKey(found.key, salt),
   };
   return { kind: "fileContext", fileContext };
 }

@@ -1,4 +1,4 @@
-import { computeKeyId, type Key, KeyRing, keyName } from "../../io/keys.ts";
+import { type Key, KeyRing, keyIdOf, keyName } from "../../io/keys.ts";
 import { fileHeaderBytes, saltBytes } from "../../io/log/frame.ts";
 import { LogReplay, type ReplayedLog } from "../../io/log/replay.ts";
 import type { Segments } from "../../io/log/segments.ts";
@@ -195,7 +195,7 @@ export class SimLog {
         if (disk.failures !== failures) return;
         disk.syncNames();
         runInProcess(() => {
-          this.#segments.add({ name: formatSegmentName(sequence), sequence, keyName: keyName(computeKeyId(key)) });
+          this.#segments.add({ name: formatSegmentName(sequence), sequence, keyName: keyName(keyIdOf(key)) });
           then();
         });
       });
