@@ -87,11 +87,11 @@ export class LeaderSearch {
    * event.
    */
   next(now: number): DialStep {
-    const availableManagers = this.#candidates().filter(([, { busy }]) => !busy);
-    const readyAt = Math.min(never, ...availableManagers.map(([, state]) => state.readyAt));
+    const idleManagers = this.#candidates().filter(([, { busy }]) => !busy);
+    const readyAt = Math.min(never, ...idleManagers.map(([, state]) => state.readyAt));
     const wakeAt = Math.max(readyAt, this.#getNextDialTime());
     if (wakeAt > now) return { wakeAt };
-    const ready = availableManagers.filter(([, state]) => state.readyAt <= now);
+    const ready = idleManagers.filter(([, state]) => state.readyAt <= now);
     const [address, state] = ready.reduce((left, right) => (this.#shouldDialBefore(right, left) ? right : left));
     const delayMs = address === this.#confirmedLeader ? staggerMs.certain : this.#staggerMs;
     Object.assign(state, { busy: true, exclusiveUntil: now + delayMs });

@@ -149,24 +149,24 @@ interface PruneOptions {
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
   const { clusterId, service, keep, inUse, now } = options;
-  const clusterSnapshots = snapshots.filter(
+  const serviceSnapshots = snapshots.filter(
     (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
   );
-  const backups = findBackups(clusterSnapshots, service);
+  const backups = findBackups(serviceSnapshots, service);
   const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
   const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
     const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
     return slotBackups.filter((backup) => !retainedBackups.has(backup));
   });
   const completeIds = new Set(backups.map(({ id }) => id));
-  const uncommittedIds = clusterSnapshots.flatMap((snapshot) =>
+  const uncommittedIds = serviceSnapshots.flatMap((snapshot) =>
     isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? []),
   );
   const removedIds = new Set([
     ...expiredBackups.map(({ id }) => id),
     ...uncommittedIds.filter((id) => !completeIds.has(id)),
   ]);
-  return clusterSnapshots
+  return serviceSnapshots
     .filter((snapshot) => {
       const id = readTag(snapshot, "backup");
       return id !== undefined && !inUse.has(id) && (removedIds.has(id) || !isCommitted(snapshot));

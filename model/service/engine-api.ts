@@ -29,11 +29,9 @@ function defineMountField(name: string, minor: number, isSet: (mount: Mount) => 
 }
 
 /** Returns an error message if the engine's API version is too old for the container, otherwise undefined. */
-export function checkEngineSupport(container: ContainerFields, engineApiVersion: number): string | undefined {
-  const field = fields.find(({ minor, isSet }) => engineApiVersion < minor && isSet(container));
-  return field === undefined
-    ? undefined
-    : formatEngineTooOldMessage(field.name, { minor: field.minor, engineApiVersion });
+export function checkEngineSupport(container: ContainerFields, engineMinor: number): string | undefined {
+  const field = fields.find(({ minor, isSet }) => engineMinor < minor && isSet(container));
+  return field === undefined ? undefined : formatEngineTooOldMessage(field.name, { minor: field.minor, engineMinor });
 }
 
 /** Maps each API minor version to the first Docker Engine release that supports it. */
@@ -45,9 +43,9 @@ const engineReleaseByApiMinor: Readonly<Record<number, string>> = {
 /** Formats the error for a feature that needs a newer API version than the node's engine supports. */
 export function formatEngineTooOldMessage(
   feature: string,
-  { minor, engineApiVersion }: { readonly minor: number; readonly engineApiVersion: number },
+  { minor, engineMinor }: { readonly minor: number; readonly engineMinor: number },
 ): string {
   const release = engineReleaseByApiMinor[minor];
   const engine = release === undefined ? "" : ` (Docker Engine ${release})`;
-  return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${engineApiVersion}`;
+  return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${engineMinor}`;
 }

@@ -95,9 +95,7 @@ export function getStartOrder(services: Services): readonly (readonly string[])[
         if (remainingCount === 0) readyServices.add(name);
       }
     }
-    group = [...readyServices].toSorted(
-      (remainingCount, right) => (order.get(remainingCount) ?? 0) - (order.get(right) ?? 0),
-    );
+    group = [...readyServices].toSorted((left, right) => (order.get(left) ?? 0) - (order.get(right) ?? 0));
   }
   return groups;
 }

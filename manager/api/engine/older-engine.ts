@@ -46,9 +46,7 @@ const parameters: readonly VersionedParameter[] = [
 export function translateForOlderEngine(url: string, engineMinor: number): string {
   const { path, query } = splitUrl(url);
   if (engineMinor < 55 && /^\/images\/.+\/attestations$/.test(path))
-    throw badRequest(
-      formatEngineTooOldMessage("GET /images/{name}/attestations", { minor: 55, engineApiVersion: engineMinor }),
-    );
+    throw badRequest(formatEngineTooOldMessage("GET /images/{name}/attestations", { minor: 55, engineMinor }));
   if (query === "") return url;
   const params = new URLSearchParams(query);
   const unsupportedParameter = parameters.find(
@@ -62,7 +60,7 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
     throw badRequest(
       formatEngineTooOldMessage(unsupportedParameter.name, {
         minor: unsupportedParameter.minor,
-        engineApiVersion: engineMinor,
+        engineMinor,
       }),
     );
   const needsLegacyParameterName = path === "/build/prune" && engineMinor < 48;
@@ -94,8 +92,7 @@ export function rejectUnsupportedFields(body: Document, engineMinor: number): vo
   const reason = checkEngineSupport({ Healthcheck: asObject(body["Healthcheck"]), Mounts }, engineMinor);
   if (reason !== undefined) throw badRequest(reason);
   const field = fields.find(({ minor, isSet }) => engineMinor < minor && isSet(host, getRequestedEndpoints(body)));
-  if (field !== undefined)
-    throw badRequest(formatEngineTooOldMessage(field.name, { minor: field.minor, engineApiVersion: engineMinor }));
+  if (field !== undefined) throw badRequest(formatEngineTooOldMessage(field.name, { minor: field.minor, engineMinor }));
 }
 
 const deviceLimits = [
@@ -110,16 +107,13 @@ const deviceLimits = [
 export function rejectUnsupportedUpdateFields(body: Document, engineMinor: number): void {
   // Empty lists are accepted, because many clients send them for limits that the user did not set.
   const field = deviceLimits.find((name) => engineMinor < 55 && asArray(body[name]).length > 0);
-  if (field !== undefined)
-    throw badRequest(formatEngineTooOldMessage(field, { minor: 55, engineApiVersion: engineMinor }));
+  if (field !== undefined) throw badRequest(formatEngineTooOldMessage(field, { minor: 55, engineMinor }));
 }
 
 /** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
 export function rejectUnsupportedConnectFields(body: Document, engineMinor: number): void {
   if (engineMinor < 54 && asString(getField(body["EndpointConfig"], "MacAddress")) !== "")
-    throw badRequest(
-      formatEngineTooOldMessage("EndpointConfig.MacAddress", { minor: 54, engineApiVersion: engineMinor }),
-    );
+    throw badRequest(formatEngineTooOldMessage("EndpointConfig.MacAddress", { minor: 54, engineMinor }));
 }
 
 interface VersionedField {

@@ -297,8 +297,8 @@ function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | 
   const kept = isPaused ? rest : service;
   const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
   const { spec, previousSpec = spec } = service;
-  const isAuthReplaced = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
-  const previous = isAuthReplaced ? { previousRegistryAuth: service.registryAuth } : {};
+  const shouldKeepPreviousAuth = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
+  const previous = shouldKeepPreviousAuth ? { previousRegistryAuth: service.registryAuth } : {};
   if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
   return done;
 }

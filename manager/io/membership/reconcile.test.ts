@@ -21,7 +21,7 @@ const nextAction = (part: Partial<MembershipState>) =>
     ...part,
   });
 
-describe("nextMembershipAction", () => {
+describe("getNextMembershipAction", () => {
   const settled = [node("n1", "manager", 1), node("n2", "manager", 2), node("w", "worker")];
 
   test("returns no action when the stored managers match the Raft members", () => {

@@ -78,7 +78,7 @@ export function getEligibleNodes(service: Service, nodes: Iterable<Node>): Reado
   const eligibleNodes = [...nodes]
     .filter((node) => node.spec.Availability !== "drain")
     .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))
-    .sort((ineligibleSlots, right) => (ineligibleSlots.id < right.id ? -1 : 1));
+    .sort((left, right) => (left.id < right.id ? -1 : 1));
   return new Map(eligibleNodes.map((node) => [node.id, node]));
 }
 

@@ -83,6 +83,7 @@ async function create(Resources = {}): Promise<void> {
     describe: async () => toNodeDescription(await engine.info(), "alpha"),
     assignments: () => assignments,
     awaitSecretsAndConfigs: async () => undefined,
+    isRestoringVolume: () => false,
   });
   await actions.create({ ...task, spec: { ...task.spec, Resources } }, new AbortController().signal);
 }

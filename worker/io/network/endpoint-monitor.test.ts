@@ -79,6 +79,7 @@ async function startMonitor(
     socket: "/skein.sock",
     describe: () => Promise.reject(new Error("unused")),
     awaitSecretsAndConfigs: async () => undefined,
+    isRestoringVolume: () => false,
   });
   const monitor = new EndpointMonitor({
     ...common,
