@@ -38,7 +38,7 @@ export const update = command({
       'TSIG algorithm ("hmac-sha256", "hmac-sha384", "hmac-sha512") (default "hmac-sha256")',
     ),
     "dns-resolver": stringFlag(
-      "DNS resolver used to check challenge records before ACME validation (IP[:PORT]) (default: the leader's resolver)",
+      "DNS resolver used to check DNS records before ACME validation (IP[:PORT]) (default: the leader's resolver)",
     ),
     "trusted-proxy-add": stringListFlag("Accept X-Forwarded-* headers from an address or subnet"),
     "trusted-proxy-rm": stringListFlag("Remove a trusted proxy"),

@@ -92,8 +92,8 @@ function formatRestoreReport(result: RestoreResult): string {
         ? `The other nodes (${formatNodeNames(otherNodes)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
         : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
-      `The previous managers (${formatNodeNames(managers)}) are now workers. Do not run a majority of them at the same time, or they will form a separate ` +
-        'cluster. Use "skein node promote" to bring the cluster back to three managers.',
+      `The previous managers (${formatNodeNames(managers)}) are now workers. Start and reconnect them one at a time. ` +
+        'If a quorum of the previous managers starts before reconnecting, they will form a separate cluster. Use "skein node promote" to bring the cluster back to three managers.',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&

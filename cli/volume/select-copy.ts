@@ -18,7 +18,7 @@ export const use = command({
   next: "skein service ps SERVICE",
   flags: {
     node: stringFlag("Node that has the copy to use (required)"),
-    empty: boolFlag("Allow selecting a node that has no copy of the volume"),
+    empty: boolFlag("Allow selecting a node whose copy of the volume is missing or empty"),
   },
   arguments: { min: 1 },
   run: (context, { node, empty }, names) => {

@@ -61,7 +61,7 @@ export function diagnoseProbes(
   if (probe.outcome === "unreachable" && mayBeNodeAddress(address, nodeAddresses)) {
     const fix = nodeAddresses.includes(address)
       ? "open port 80 in the firewall"
-      : "open or forward port 80, or correct the record if that address does not belong to an ingress node";
+      : "open or forward port 80, or correct the record if that address does not forward traffic to an ingress node";
     return { code: "port-closed", message: `port 80 of ${host} (${address}) is not reachable: ${fix}` };
   }
   const cause =

@@ -16,7 +16,7 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
   const { proxies, account, ingress, tuning, random, view, signal } = context;
   const { thumbprint } = account;
   if (!(await proxies.wait(thumbprint))) {
-    const message = `cannot validate ${host}, because no ingress node is listening on port 80: run "skein service explain" to check the proxies`;
+    const message = `cannot validate ${host}, because no ingress node is ready to serve the challenge on port 80: run "skein service explain" to check the proxies`;
     throw new OrderFailureError({ kind: "no-proxy", code: "port-closed", message });
   }
   let addresses: readonly string[];

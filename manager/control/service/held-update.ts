@@ -140,7 +140,7 @@ function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
   if (!producesSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
   throw precondition(
-    `service ${spec.Name} cannot be restarted while its update is waiting for a release command or canary: finish the update or roll it back first. ` +
+    `service ${spec.Name} cannot be restarted while its update is paused at the release command or canary stage: finish the update or roll it back first. ` +
       `For details, run: skein service explain ${spec.Name}`,
   );
 }

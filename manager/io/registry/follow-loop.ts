@@ -102,7 +102,7 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     // Do not replace the recorded failure if a network error persists. The error messages contain varying ports and
     // addresses, so storing each new message would cause a write for every check.
     if (service.follow?.failure !== undefined && !isRejection(reason) && failures > toleratedFailures + 1) continue;
-    port.log("failed to check an image tag for updates", { service: service.spec.Name, error: reason });
+    port.log("failed to check an image tag or to update the service", { service: service.spec.Name, error: reason });
     // Ignore errors while storing the failure. The next failed check stores the failure again.
     await submitCheck(port, service, { kind: "failed", reason }, signal).catch(() => undefined);
   }
