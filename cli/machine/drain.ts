@@ -10,7 +10,7 @@ const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "r
  * Describes the services whose tasks cannot be moved to any other node. Global services are ignored, because their
  * tasks never move.
  */
-export async function findImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
+export async function describeImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
   const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
   const globalServiceIds = (await listServices(cluster))
     .filter(({ Spec }) => Spec.Mode?.Global !== undefined)
@@ -22,7 +22,8 @@ export async function findImmovableServices(cluster: NodeApi, node: Node): Promi
     // Drop the hint after the semicolon. That hint is meant for failed nodes, and may suggest abandoning the node's
     // data.
     const causes = Reasons.map((reason) => reason.split(";")[0]);
-    return causes.length === 0 ? ServiceName : `${ServiceName} (${causes.join("; ")})`;
+    const problem = `the tasks of service ${ServiceName} cannot move to another node`;
+    return causes.length === 0 ? problem : `${problem} (${causes.join("; ")})`;
   });
 }
 

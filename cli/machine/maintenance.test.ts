@@ -259,11 +259,11 @@ describe("rm", () => {
 
   test("does not drain a node if earlier removals have left no other node that can run its service", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
-    const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
+    const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: ["no suitable node"] };
     fleet.respond = (route) =>
       route === "GET /skein/v1/nodes/w2/outage" && fleet.events.length > 0 ? { Services: [stuck] } : undefined;
     await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow(
-      "w2: the tasks of service web cannot move to another node",
+      "w2: the tasks of service web cannot move to another node (no suitable node)",
     );
     expect(fleet.events.join(", ")).toBe("drain w1, leave w1, delete w1");
   });

@@ -3,7 +3,7 @@ import { throwIfProblems } from "./checks.ts";
 import { describeHealthProblem, isManager, listNodes, updateNode } from "./cluster.ts";
 import {
   countRunningTasks,
-  findImmovableServices,
+  describeImmovableServices,
   type RunningTaskCounts,
   waitForServices,
   waitUntilDrained,
@@ -55,8 +55,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   ]);
   session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
   for (const { node, name } of members) {
-    for (const service of await findImmovableServices(request.api, node))
-      session.log(`Warning: while ${name} reboots, the tasks of service ${service} cannot move to another node`);
+    for (const problem of await describeImmovableServices(request.api, node))
+      session.log(`Warning: while ${name} reboots, ${problem}`);
   }
   if (request.isDryRun) return;
 

@@ -3,7 +3,7 @@ import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { CliError } from "../error.ts";
 import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
-import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
+import { countRunningTasks, describeImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
 import { readStatus } from "./facts.ts";
 import { type Lock, withLock } from "./lock.ts";
 import { connectManagers, connectNode, type MaintenanceContext, type Member, resolveNodes } from "./members.ts";
@@ -113,9 +113,7 @@ async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<reado
   return prefixProblemsWithHostName(getNodeName(node), [
     volumes.length > 0 &&
       `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
-    ...(await findImmovableServices(api, node)).map(
-      (service) => `the tasks of service ${service} cannot move to another node`,
-    ),
+    ...(await describeImmovableServices(api, node)),
   ]);
 }
 
