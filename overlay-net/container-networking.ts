@@ -53,8 +53,8 @@ const reservedNames: ReadonlySet<string> = new Set([
  * Returns the network configuration for a task's container: its networks, in the order that the user specified, and its
  * DNS server.
  *
- * The default route uses the first non-internal network. If all networks are internal or there are none, it uses the
- * gateway network. There are two exceptions:
+ * The default route uses the first non-internal network, preferring a dual-stack network. If all networks are internal
+ * or there are none, it uses the gateway network. There are two exceptions:
  * - As in Docker, a task with no networks and no published ports uses the engine's default bridge.
  * - As in Swarm, networks with built-in engine drivers come first and provide the default route.
  */

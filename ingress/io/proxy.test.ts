@@ -114,7 +114,7 @@ test("keeps a request waiting while the only replica restarts, but not when the 
   expect((await response).body).toBe("back /");
 });
 
-test("retries a failed request on another task, but never resends a POST request", async () => {
+test("retries a failed request on another task, unless it is a POST request that was already sent", async () => {
   const { apply, get } = createProxy();
   const methods = [];
   const crashing = await startTask("", (request) => {

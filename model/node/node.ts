@@ -167,7 +167,10 @@ export interface NodeDescription {
 /** The initial `pathMtu` value. A node reports this value until it has measured a lower MTU. */
 export const maxPathMtu = 65_535;
 
-/** Returns the node's path MTU, or undefined if the node is known to run an older version that does not measure it. */
+/**
+ * Returns the node's path MTU, or `maxPathMtu` if the node has no description yet. Returns undefined only if the node
+ * is known to run an older version that does not measure the path MTU.
+ */
 export function getPathMtu({ description }: Pick<Node, "description">): number | undefined {
   return description === undefined ? maxPathMtu : description.pathMtu;
 }

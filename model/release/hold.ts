@@ -25,7 +25,7 @@ export interface UpdateHold {
 }
 
 export type HoldPhase =
-  /** The release command is waiting for permission to start. */
+  /** The release command has not started yet. The leader is waiting to create its task, or is preparing the task. */
   | "release_pending"
   | "release_running"
   /** The node that runs the release command is down. */

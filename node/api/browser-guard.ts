@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import { isLoopback } from "./hosts.ts";
 
 /**
- * Throws FORBIDDEN if a browser sent the request on behalf of a web page. Any page can call an address that the user's
+ * Throws FORBIDDEN if a browser sent the request on behalf of a web page. A page can call any address that the user's
  * host can reach, and the browser would attach the user's client certificate to that request.
  */
 export function rejectBrowserRequests({ headers }: IncomingMessage): void {

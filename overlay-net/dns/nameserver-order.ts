@@ -87,9 +87,9 @@ interface Attempt {
 }
 
 /**
- * Decides when to send a query to each nameserver. The next server is queried when the previous servers have failed or
- * are slow to respond. The first answer is used. An NXDOMAIN response is accepted only when no other server is still
- * expected to resolve the name.
+ * Decides when to send a query to each nameserver. The next server is queried when the previous servers have failed. If
+ * they are only slow, the next server is queried in parallel. The first answer is used. An NXDOMAIN response is
+ * accepted only when no other server is still expected to resolve the name.
  */
 export class QueryScheduler {
   /** In resolv.conf order. */

@@ -72,7 +72,7 @@ test.each([
     false,
   ],
 ])(
-  "allows a rule update to be delayed only if it adds backends to services that already have backends (%s: from %j to %j)",
+  "allows a rule update to be delayed only if it changes nothing except adding backends to services that already have backends (%s: from %j to %j)",
   (_, before, after, expected) => {
     const addresses = ["10.0.1.10", "10.0.1.11"];
     const services = (list: typeof before) =>

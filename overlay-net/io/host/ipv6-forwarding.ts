@@ -11,10 +11,10 @@ export function kernelHasIpv6(): boolean {
 }
 
 /**
- * Controls IPv6 forwarding on the host. Packets are forwarded only if the sysctl `all/forwarding` is on. However,
- * writing that sysctl also turns on the `forwarding` setting of every interface. Each interface then ignores router
- * advertisements, and drops the routes that it has learned from them. This class therefore restores the per-interface
- * settings after the write.
+ * Controls IPv6 forwarding on the host. The sysctl `all/forwarding` alone decides whether packets are forwarded.
+ * However, writing that sysctl also turns on the `forwarding` setting of every interface. Each interface then ignores
+ * router advertisements, and drops the routes that it has learned from them. This class therefore restores the
+ * per-interface settings after the write.
  */
 export class Ipv6Forwarding {
   readonly #marker: string;

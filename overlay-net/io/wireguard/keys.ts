@@ -51,8 +51,8 @@ function store(directory: string, name: string, content: string): void {
 }
 
 /**
- * Returns a function that derives the preshared key for a peer, or returns undefined if the peer's public key is
- * invalid. Both nodes derive the same key, and no third party can derive it:
+ * Returns a function that derives the preshared key for a peer. That function returns undefined if the peer's public
+ * key is invalid. Both nodes derive the same key, and no third party can derive it:
  * - Managers and other nodes do not have the private key of either node.
  * - An outside attacker lacks the swarm's secret, and so could not derive the key even after breaking X25519.
  */

@@ -244,7 +244,7 @@ test.each([
   { label: "in its snapshot header", at: 110, kept: 0 },
   { label: "in its first chunk", at: 2_000, kept: 0 },
   { label: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
-])("resends the corrupt data when the partial file has a flipped bit $label", async ({ at, kept }) => {
+])("resumes the transfer before the damage when the partial file has a flipped bit $label", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
   const { snapshot, path } = await createPartialSnapshot(content);
   const file = await open(path, "r+");

@@ -14,7 +14,7 @@ import { getMountPoint } from "./volume.ts";
 const liveTagPrefix = "live-since=";
 const firstPassTag = "first-pass";
 /**
- * Twice the time that Linux takes to write a dirty page back to disk. While a memory-mapped page is dirty, further
+ * Linux writes a dirty page back to disk within half of this time. While a memory-mapped page is dirty, further
  * writes to it do not update the file's timestamps.
  */
 const dirtyPageWindowMs = 60_000;

@@ -92,7 +92,8 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
 }
 
 /**
- * Returns the form for a new service. The stack is preselected if the URL names a stack or the user is limited to one.
+ * Returns the form for a new service. The stack in the URL is preselected. A user who is limited to certain stacks gets
+ * the first of those stacks instead, unless the URL names one of them.
  */
 function useBlankForm(): FormState {
   const requestedStack = new URLSearchParams(useSearch()).get("stack") ?? "";

@@ -74,7 +74,7 @@ describe("logs", () => {
     expect(await user.findAxeViolations()).toEqual([]);
   });
 
-  test("are fetched once for a custom range in the local time zone, and omit later lines if the leader ignores the end time", async () => {
+  test("are fetched once for a custom range in the local time zone, and omit later lines if an older leader ignores the end time", async () => {
     const session = await page.context().newCDPSession(page);
     await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Tokyo" });
     await open("/services/web/logs");

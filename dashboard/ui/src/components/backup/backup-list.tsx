@@ -25,7 +25,10 @@ function SettingsButton({ service, label }: { readonly service: LiveService; rea
   );
 }
 
-/** The card for a volume that has no backups. `isExcluded` is true if the service backs up only its other volumes. */
+/**
+ * The card for a volume that the service does not back up. `isExcluded` is true if the service backs up its other
+ * volumes.
+ */
 export function BackupSetupCard({
   service,
   isExcluded,

@@ -29,7 +29,7 @@ function getDefaultMode(command = ""): BackupMode {
 
 /**
  * Returns the label changes that are needed to apply the settings. Settings that are invalid in the selected mode are
- * removed. The restore command is always kept, because it is needed to restore earlier dumps.
+ * removed. The restore command is kept in every mode, because it is needed to restore earlier dumps.
  */
 export function getLabelChanges(labels: Labels, settings: BackupSettings): LabelChanges {
   const { mode } = settings;
