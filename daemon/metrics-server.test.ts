@@ -78,7 +78,7 @@ test("reports a clear error when the metrics port is in use", async () => {
   );
 });
 
-test("stops the event loop monitoring timer between scrapes", async () => {
+test("does not sample the event loop delay with a frequent timer", async () => {
   const monitor = vi.spyOn(hooks, "monitorEventLoopDelay");
   cleanups.push(async () => monitor.mockRestore());
   const scrape = await scraper(new FakeNode());

@@ -169,7 +169,7 @@ describe("lock", () => {
     return fleet.lease;
   }
 
-  test("rejects a second command while the first command holds the lease", async () => {
+  test("rejects a second command while the first command keeps renewing its lease", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     const lease = lockBy(fleet, "laptop", 1);
     fleet.onSleep = () => {

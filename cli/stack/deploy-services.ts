@@ -138,8 +138,8 @@ function createConcurrentDeployError({ Name }: ServiceSpec): CliError {
 
 /**
  * Returns the query parameters that prevent this deploy from overwriting concurrent changes. The parameters are sent
- * only after this deploy has waited for a dependency, because any change made since then is considered newer than this
- * deploy.
+ * only after this deploy has waited for a dependency. Any concurrent change, including a change made during the wait,
+ * is then considered newer than this deploy.
  */
 function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};

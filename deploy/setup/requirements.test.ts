@@ -29,7 +29,7 @@ test("lists the missing packages and the install command on other distributions"
   });
 });
 
-test("tells a non-root user to run the install command with sudo", () => {
+test("asks a non-root user to rerun as root, and prefixes the install command with sudo", () => {
   const plan = planSetup({ linux: true, root: false, manager: "apt", missing });
   const reason = plan.kind === "refuse" ? plan.reason : "";
   assert.match(reason, /sudo apt-get install --no-install-recommends docker\.io nftables/);

@@ -189,7 +189,7 @@ describe("Cloudflare", () => {
     cluster.configure({ ...ca.settings, dnsProvider: "cloudflare", dnsSecret: "token", dnsResolver: resolver.address });
   });
 
-  test("keeps a DNS record that another client created while obtaining a wildcard certificate", async () => {
+  test("obtains a wildcard certificate without removing a DNS record that another client created", async () => {
     records.set("foreign", { id: "foreign", name: "_acme-challenge.shop.corp.test", content: '"other"' });
     cluster.deploy("web", "*.shop.corp.test");
     await cluster.settle();

@@ -26,8 +26,8 @@ export const deniedRequestsRoute: ClusterRoute = {
 const flushIntervalMs = 5_000;
 /**
  * The limits for one batch of denied requests. Each caller gets a separate audit entry for each distinct request, up to
- * `maxDistinctRequestsPerCaller`. The caller's further requests are merged into one entry per denial reason. A caller
- * never gets more than `maxEntriesPerCaller` entries.
+ * `maxDistinctRequestsPerCaller`. The caller's further requests are merged into one entry per denial reason, until the
+ * caller has `maxEntriesPerCaller` entries. All remaining denial reasons share one additional entry.
  */
 const maxCallers = 20;
 const maxDistinctRequestsPerCaller = 5;

@@ -63,8 +63,8 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const getVersions = (): Promise<ApiVersionRange> => {
-    // Expire the cached API versions periodically, because the engine may have been upgraded. Connection errors are not
-    // a reliable sign of an upgrade, because this code does not see the errors on raw connections.
+    // Expire the cached API versions periodically, because the engine may have been upgraded. Clearing the cache only
+    // after a connection error would not be enough, because this code does not see errors on raw connections.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
     if (cachedVersions === undefined) cachedUntil = performance.now() + versionCacheMs;
     cachedVersions ??= fetchVersions();

@@ -58,8 +58,8 @@ interface ImageRemoval {
 }
 
 /**
- * Finds the image that the request names. Without the `stack` parameter, an image that belongs to no stack takes
- * precedence. Otherwise a stack's image is used, provided that only one stack has an image with this name.
+ * Finds the image that the request names. Without the `stack` parameter, the name refers to the image that belongs to
+ * no stack. If there is no such image and only one stack uses the name, the name refers to that stack's image.
  */
 function findImageToRemove(view: View, call: Call): ImageRemoval {
   const name = call.query.get("name") ?? "";

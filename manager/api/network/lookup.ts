@@ -120,8 +120,8 @@ export async function rejectDuplicateName(
       ? await requestSwarmNetwork(context, call, name)
       : await context.engine.get(`/networks/${encodeURIComponent(name)}`, call.signal);
   const isNameMatch = lookup.status === 200 && getField(lookup.value, "Name") === name;
-  // Two cases are not conflicts: a predefined network, which exists in both scopes, and the engine's leftover copy of a
-  // swarm network that is being removed.
+  // A predefined network is not a conflict, because it exists in both scopes. The engine's leftover copy of a swarm
+  // network that is being removed is not a conflict either.
   const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
   const isTakeoverRequest =
     other === "engine" && isDockerSwarmNetwork(lookup.value) && getLabel(readJson(call), takeoverLabel) !== "";

@@ -5,7 +5,7 @@ import { isRolledBackImageSkipped } from "./follow-problem.ts";
 
 /**
  * Reports a rolling update or a rollback that is paused because a task failed. Do not call this for an update that is
- * waiting for a release command or for promotion.
+ * on hold (see `isHeld`), even if its release command or canary has failed.
  */
 export function findPausedUpdateProblem(service: Service): Problem | undefined {
   const { id, spec, updateStatus, previousSpec } = service;

@@ -319,7 +319,7 @@ describe("secrets of routes", () => {
     expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
   });
 
-  test("lets a deployer use a route secret that an admin configured only for the existing hosts of the route", () => {
+  test("lets a deployer keep a route secret that an admin configured, but not use it for another host", () => {
     cluster.put("service", sample.service("web", routed("shop_admin_key")));
     const update = (spec: ServiceSpec) => () =>
       authorizeCommand(

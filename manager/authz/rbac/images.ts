@@ -12,7 +12,7 @@ export function coversStack({ stacks }: Permissions, stack: string): boolean {
 /**
  * Returns a copy of the image that lists only the owners that the caller may see. Returns undefined if none of the
  * caller's stacks owns the image. Tags that belong to no stack stay visible, so that a deployer can redeploy an image
- * that an admin deployed earlier.
+ * that an admin deployed in the deployer's stack.
  */
 export function toVisibleImage(permissions: Permissions, image: StoredImage): StoredImage | undefined {
   if (permissions.stacks === undefined) return image;

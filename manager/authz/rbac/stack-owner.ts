@@ -61,7 +61,10 @@ export function listStacks(all: View): ReadonlySet<string> {
   return stacks;
 }
 
-/** Whether this stack's name is the longest stack name that is a prefix of `name`. */
+/**
+ * Whether `name` has this stack's prefix (see `hasStackPrefix`), and does not also have the prefix of a stack with a
+ * longer name.
+ */
 export function isNamedAfter(stack: string, name: string, stacks: ReadonlySet<string>): boolean {
   if (stack === "" || !hasStackPrefix(name, stack)) return false;
   for (const other of stacks) {

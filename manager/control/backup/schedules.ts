@@ -23,8 +23,8 @@ interface ScheduleSubject {
 }
 
 /**
- * Keeps one stored schedule for each service that has backups, and for each backup of the cluster state. Queues the
- * runs that are due, and returns the next due time.
+ * Keeps one stored schedule for each service that has backups, and one for each backup target that receives backups of
+ * the cluster state. Queues the runs that are due, and returns the next due time.
  */
 export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   const subjects = new Map(

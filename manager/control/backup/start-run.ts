@@ -64,7 +64,8 @@ function areConflicting(run: BackupRun, other: BackupRun): boolean {
   const kinds = [run.kind, other.kind];
   const isSameRepository = run.target === other.target && run.repository === other.repository;
   // Two backups cannot write to one repository concurrently, because each needs restic's exclusive lock to commit.
-  // Pruning conflicts with every other run: it needs the same lock, and it rewrites files that a restore would read.
+  // Pruning conflicts with every other run on the same repository: it needs the same lock, and it rewrites files that a
+  // restore would read.
   if (isSameRepository && (kinds.includes("prune") || kinds.every((kind) => kind === "backup"))) return true;
   // Only one run at a time can stop a service.
   const isSameService = run.service !== undefined && run.service.id === other.service?.id;

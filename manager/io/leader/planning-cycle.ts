@@ -160,8 +160,9 @@ class EntryTooLargeError extends Error {}
 
 /**
  * Builds the error for an oversized Raft entry. The error names the service that takes up most of the entry, so that
- * the planner quarantines that service. Otherwise Raft would reject the same plan in every cycle. An oversized entry
- * can result only from oversized objects that an older version accepted.
+ * the planner can quarantine that service. Otherwise Raft would reject the same plan in every cycle. A quarantine is
+ * needed only for oversized objects that an older version accepted. A command that causes an oversized entry is
+ * rejected instead.
  */
 function createTooLargeError(
   bytes: number,

@@ -61,8 +61,8 @@ function getLossReason(
     if (slot.nodeId !== undefined) return undefined;
     // A task that has not started yet can be moved to another node immediately.
     if (task.desiredState === "ready") return "down";
-    // If the node is drained as well as down, replace the task without waiting. The user does not expect the node to
-    // return.
+    // A user who drains a down node does not expect the node to return. Replace the task without waiting, unless
+    // `skein.on-lost` disables replacement.
     if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
     return isNodeRetained(service, node, now) ? undefined : "away";
   }

@@ -165,7 +165,7 @@ describe("stacks", () => {
     expect(await listDigests(shop)).not.toContain(digest);
   });
 
-  test("does not let a deployer access an image that belongs to an admin, even after the admin updates a service in the stack", async () => {
+  test("does not give a deployer access to an admin's image when the admin updates a service without changing its image", async () => {
     const digest = await admin.push("private", ["private"]);
     await create(shop, "shop_byname", "private");
     await create(shop, "shop_bydigest", `private@${digest}`);

@@ -61,7 +61,7 @@ test("uses a new Raft ID for a manager that was demoted and promoted while offli
   expect(first.node.raftMembers.filter((member) => before.includes(member.id))).toHaveLength(2);
 });
 
-test("lets a manager rejoin after a second promotion, even if all its saved peer addresses are outdated", async () => {
+test("lets a manager rejoin after it was demoted and promoted while offline, even if all its saved peer addresses are outdated", async () => {
   const first = await startFirstManager();
   const [second, offline] = [await joinNode(first, "m2"), await joinNode(first, "m3")];
   const id = offline.node.state().nodeId;

@@ -160,8 +160,8 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
     Configs: [{ ConfigID: ids.get("config"), ConfigName: "config", File }],
   };
   const Secrets = [{ SecretID: ids.get("secret"), SecretName: "secret", File }];
-  // Create a service that uses the secret, so that the secret is sent to a node with the task. The test does not need
-  // the task to run, which is possible only if /run is a tmpfs.
+  // Create a service that uses the secret, so that the secret is sent to a node with the task. That task can run only
+  // if /run is a tmpfs, but the test does not need it to run.
   const sealed = { Name: "sealed", TaskTemplate: { ContainerSpec: { ...ContainerSpec, Secrets } } };
   await first.request("POST", "/services/create", sealed);
   await first.request("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });

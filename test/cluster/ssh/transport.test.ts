@@ -187,7 +187,7 @@ describe("a context with several managers", () => {
     expect(stderr).toContain("check whether the command took effect");
   });
 
-  test("rejects a command that affects a single node when the context lists several managers", async () => {
+  test("rejects a command that changes only the connected node when the context lists several managers", async () => {
     const { run } = await createContext(toUrl(m1.socket), toUrl(m2.socket));
     expect((await run("swarm", "leave", "--force")).stderr).toContain(`use -H ${toUrl(m1.socket)} or -H`);
   });
