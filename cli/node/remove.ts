@@ -8,13 +8,16 @@ export const remove = command({
   usage: "node rm [OPTIONS] NODE [NODE...]",
   summary: "Remove one or more nodes from the swarm",
   about:
-    "Remove nodes that have left the swarm. Use --force to remove a node that is still a member or is unreachable; its certificate is then rejected. Tasks that need volume data from a removed node stay pending until the host rejoins or you run `skein volume forget`.",
+    "Remove nodes that are down or have left the swarm. Use --force to remove a node that is not marked as down. The certificate of a removed node is rejected. Tasks that need volume data from a removed node stay pending until the host rejoins or you run `skein volume forget`.",
   examples: [
     ["skein node rm w1", "Remove w1 after running `skein swarm leave` on it"],
-    ["skein node rm --force w2", "Remove a permanently failed node (its volume data becomes unavailable)"],
+    [
+      "skein node rm --force w2",
+      "Remove w2 without waiting until it is marked as down (its volume data becomes unavailable)",
+    ],
   ],
   next: "skein node ls",
-  flags: { force: boolFlag("Force remove a node that has not left the swarm", "f") },
+  flags: { force: boolFlag("Force remove a node that is not down", "f") },
   arguments: { min: 1 },
   run: (context, values, names) =>
     removeEach(context, names, async (name) => {
