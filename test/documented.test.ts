@@ -11,7 +11,7 @@ const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((pat
   text: readFileSync(`${root}/${path}`, "utf8"),
 }));
 /** The guides also mention these flags, which belong to other programs. */
-const foreignFlags = new Set(["--arch", "--mac-address"]);
+const foreignFlags = new Set(["--arch", "--mac-address", "--no-lock"]);
 let helpTexts: ReadonlyMap<string, string>;
 
 beforeAll(async () => {
