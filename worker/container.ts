@@ -22,6 +22,20 @@ export interface ContainerStatus {
   readonly exposedPorts?: readonly number[];
   /** Absent unless the container is running and has been inspected. */
   readonly network?: ContainerNetwork;
+  /** Includes the anonymous volumes that the image declares. Absent until the container has been inspected. */
+  readonly mounts?: readonly ContainerMount[];
+}
+
+export interface ContainerMount {
+  /** Such as "volume" or "bind". */
+  readonly type: string;
+  /** The volume's name. */
+  readonly volume?: string;
+  /** The path on the host. */
+  readonly source: string;
+  /** The path in the container. */
+  readonly target: string;
+  readonly isWritable: boolean;
 }
 
 /** The networks of a running container, according to the engine. */

@@ -7,6 +7,7 @@ import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { canaryLabels } from "../release/canary.ts";
 import { releaseLabels } from "../release/release-command.ts";
+import { isValidVolumeIgnore, volumeIgnoreLabel } from "../service/outside-data.ts";
 import { volumeMoveKeepLabel, volumeMoveLabel } from "../volume/move-labels.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
@@ -145,6 +146,10 @@ const rules: ReadonlyMap<string, LabelRule> = new Map(
     [labelNames.lostAfter]: durationRule,
     [volumeMoveLabel]: createEnumRule("on", "off"),
     [volumeMoveKeepLabel]: durationRule,
+    [volumeIgnoreLabel]: {
+      expected: "a list of absolute container paths such as /cache,/var/log/app",
+      accepts: isValidVolumeIgnore,
+    },
     [stoppedLabel]: createEnumRule("true", "false"),
     [stickyLabel]: createEnumRule("client-ip", "off"),
     [publishIpv6Label]: createEnumRule("auto", "relay"),

@@ -1,7 +1,7 @@
 import { type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
 import type { GenericResource } from "../../../model/service/spec.ts";
 import type { LimitName } from "../../../model/service/unsupported-limits.ts";
-import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "../../container.ts";
+import type { ContainerMount, ContainerNetwork, ContainerState, ContainerStatus, Health } from "../../container.ts";
 import type { ContainerEvent, ContainerListing, EngineInfo } from "../engine.ts";
 
 /*
@@ -30,6 +30,7 @@ export interface InspectResponse {
     readonly OOMKilled: boolean;
     readonly Health?: { readonly Status: string; readonly FailingStreak?: number } | null;
   };
+  readonly Mounts?: readonly MountResponse[] | null;
   /** The SELinux label for the container's files; "" without SELinux. */
   readonly MountLabel?: string;
   readonly HostConfig?: {
@@ -42,6 +43,14 @@ export interface InspectResponse {
     readonly SandboxKey: string;
     readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>> | null;
   };
+}
+
+interface MountResponse {
+  readonly Type: string;
+  readonly Name?: string;
+  readonly Source: string;
+  readonly Destination: string;
+  readonly RW: boolean;
 }
 
 export interface CreateResponse {
@@ -126,7 +135,12 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
     tty: Config.Tty ?? false,
     exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(parseTcpPort),
     ...(network !== undefined && { network }),
+    mounts: (response.Mounts ?? []).map(toContainerMount),
   };
+}
+
+function toContainerMount({ Type, Name, Source, Destination, RW }: MountResponse): ContainerMount {
+  return { type: Type, ...(Name && { volume: Name }), source: Source, target: Destination, isWritable: RW };
 }
 
 /**

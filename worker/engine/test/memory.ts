@@ -251,6 +251,13 @@ export class MemoryEngine implements Engine {
       health: Healthcheck?.Test === undefined ? "none" : "starting",
       stopSignal: StopSignal ?? "SIGTERM",
       tty: TTY ?? false,
+      mounts: (plan.spec.ContainerSpec.Mounts ?? []).map(({ Type, Source = "", Target = "", ReadOnly }) => ({
+        type: Type,
+        ...(Type === "volume" && { volume: Source }),
+        source: Source,
+        target: Target,
+        isWritable: ReadOnly !== true,
+      })),
     };
     const attachments = plan.networking.attachments.slice(0, 1);
     const fake = {

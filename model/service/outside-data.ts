@@ -1,0 +1,60 @@
+import type { ServiceSpec } from "./spec.ts";
+
+/** Data that a container keeps outside its named volumes. Backups and moves do not copy this data. */
+export interface OutsideData {
+  /** A `nested-mount` is a file system that is mounted inside a named volume. */
+  readonly kind: "anonymous-volume" | "bind-mount" | "nested-mount";
+  /** The path in the container. */
+  readonly path: string;
+}
+
+/** Service label: a comma-separated list of container paths whose data backups and moves may leave behind. */
+export const volumeIgnoreLabel = "skein.volume-ignore";
+
+export function isValidVolumeIgnore(value: string): boolean {
+  return splitPaths(value).every((path) => path.startsWith("/"));
+}
+
+/**
+ * Removes the entries that the service's `skein.volume-ignore` label accepts. A path in the label must match exactly,
+ * so that it never hides a mount that is added below that path later.
+ */
+export function omitIgnoredData(
+  data: readonly OutsideData[],
+  spec: Pick<ServiceSpec, "Labels">,
+): readonly OutsideData[] {
+  const ignoredPaths = listIgnoredPaths(spec);
+  return data.filter(({ path }) => !ignoredPaths.includes(toLabelPath(path)));
+}
+
+/** Returns a phrase such as "/data/db (anonymous volume), /uploads (bind mount)". */
+export function describeOutsideData(data: readonly OutsideData[]): string {
+  return data.map(({ kind, path }) => `${path} (${kindNames[kind]})`).join(", ");
+}
+
+/** Returns the label, as NAME=VALUE, that accepts leaving the data behind and keeps the paths that are accepted now. */
+export function formatVolumeIgnoreLabel(data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): string {
+  const paths = new Set([...listIgnoredPaths(spec), ...data.map(({ path }) => toLabelPath(path))]);
+  return `${volumeIgnoreLabel}=${[...paths].join(",")}`;
+}
+
+const kindNames: Readonly<Record<OutsideData["kind"], string>> = {
+  "anonymous-volume": "anonymous volume",
+  "bind-mount": "bind mount",
+  "nested-mount": "file system mounted inside a volume",
+};
+
+function listIgnoredPaths({ Labels }: Pick<ServiceSpec, "Labels">): readonly string[] {
+  const value = Labels[volumeIgnoreLabel];
+  return value === undefined ? [] : splitPaths(value).map(toLabelPath);
+}
+
+function splitPaths(value: string): readonly string[] {
+  return value.split(",").map((path) => path.trim());
+}
+
+/** Normalizes the slashes, and escapes commas, because they separate the paths in the label. */
+function toLabelPath(path: string): string {
+  const segments = path.split("/").filter((segment) => segment !== "");
+  return `/${segments.join("/")}`.replaceAll(",", "%2C").trim();
+}
