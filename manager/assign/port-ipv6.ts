@@ -1,5 +1,6 @@
 import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
@@ -27,7 +28,7 @@ export function getDirectIpv6(
     service !== undefined &&
     canRouteIpv6(
       view,
-      getNetworks(service).map(({ Target }) => Target),
+      getNetworks(getServingService(service)).map(({ Target }) => Target),
     );
   return isRequested || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
 }

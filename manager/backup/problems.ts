@@ -12,6 +12,7 @@ import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../model
 import { isInFuture } from "../../model/backup/stored-backup.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 
 interface ProblemSubject {
@@ -25,7 +26,7 @@ interface ProblemSubject {
 
 /** Reports a problem if a backup run has failed, or if the last successful backup is too old. */
 export function findServiceBackupProblems(view: View, service: Service, now: Instant): readonly Problem[] {
-  const { id, spec, meta } = service;
+  const { id, spec, meta } = getServingService(service);
   if (spec.Labels[backupLabel.to] === undefined) return [];
   const { Name: name } = spec;
   const about = { kind: "service", id, name } as const;
@@ -50,7 +51,8 @@ export function findClusterBackupProblems(view: View, target: BackupTarget, now:
   return checkSchedule(view, view.backupSchedule(getScheduleId(undefined, id)), subject, now);
 }
 
-function describeInvalidPolicy({ spec }: Service): string {
+function describeInvalidPolicy(service: Service): string {
+  const { spec } = getServingService(service);
   try {
     return `backup target ${parseBackupPolicy(spec)?.target} does not exist`;
   } catch (error) {

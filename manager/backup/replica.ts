@@ -4,7 +4,7 @@ import { volumeId } from "../../model/cluster/volume.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isReplica } from "../../model/release/hold.ts";
-import type { Service } from "../../model/service/service.ts";
+import type { ConfiguredService } from "../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } from "../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
@@ -14,7 +14,7 @@ import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
  * replicas still run the previous spec, so `service` contains that spec (see `getServingService`).
  */
 export interface Replica {
-  readonly service: Service;
+  readonly service: ConfiguredService;
   readonly slot: number;
 }
 

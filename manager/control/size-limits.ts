@@ -2,6 +2,7 @@ import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import { parseAutoscale } from "../../model/labels/autoscale.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { dynamicPorts } from "../../overlay-net/ipam/published-port.ts";
@@ -80,10 +81,14 @@ const serviceLimits: readonly ServiceLimit[] = [
   },
 ];
 
-function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service | undefined): void {
+function enforceServiceLimits(draft: Draft, service: Service, stored: Service | undefined): void {
+  const { spec } = getRequestedService(service);
   for (const { subject, maxBytes, fix, measure } of serviceLimits) {
     const bytes = measure(spec, draft);
-    if (bytes > maxBytes && newlyExceedsLimit(maxBytes, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
+    if (
+      bytes > maxBytes &&
+      newlyExceedsLimit(maxBytes, bytes, stored === undefined ? 0 : measure(getRequestedService(stored).spec, draft))
+    )
       throw tooLargeError(subject, bytes, maxBytes, fix);
   }
   requireDynamicPorts(draft, spec, stored);
@@ -125,7 +130,7 @@ function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
 function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
   for (const [protocol, { length: needed }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {
-    const before = (stored?.spec.EndpointSpec?.Ports ?? []).filter(
+    const before = ((stored && getRequestedService(stored).spec.EndpointSpec?.Ports) ?? []).filter(
       (port) => isDynamic(port) && port.Protocol === protocol,
     );
     if (needed <= before.length) continue;

@@ -14,6 +14,7 @@ import {
 } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
@@ -90,7 +91,9 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   // Do not abandon a copy if the service that mounts it has constraints that exclude the chosen node.
   const isExcludedFromNode = (task: Task): boolean => {
     const service = draft.service(task.serviceId);
-    return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
+    return (
+      service !== undefined && !satisfiesConstraints(getConstraints(getServingService(service).spec.TaskTemplate), node)
+    );
   };
   const otherCopies = copies.filter(
     (copy) => copy !== nodeCopy && !findMountingTasks(draft, copy).some(isExcludedFromNode),
@@ -178,7 +181,7 @@ export function rejectRemovalWithData(
  */
 export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
-  const locator = new VolumeLocator(draft, service, service.spec.TaskTemplate);
+  const locator = new VolumeLocator(draft, service, getServingService(service).spec.TaskTemplate);
   const location = locator.locate(1, undefined);
   const subject = `service ${service.spec.Name}`;
   if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} is waiting: ${location.reason}`];
@@ -196,7 +199,8 @@ export function getVolumeWarnings(draft: Draft, service: Service): readonly stri
     : [`${subject} is waiting: its volume data is on ${getHostname(node)}, which ${obstacle}`];
 }
 
-function describeObstacle(node: Node, { spec }: Service): string | undefined {
+function describeObstacle(node: Node, service: Service): string | undefined {
+  const { spec } = getServingService(service);
   if (node.status.state === "down") return "is down";
   if (node.spec.Availability !== "active") return node.spec.Availability === "drain" ? "is drained" : "is paused";
   return satisfiesConstraints(getConstraints(spec.TaskTemplate), node) ? undefined : "its constraints exclude";

@@ -11,7 +11,7 @@ import { isCanaryPhase, isHeld, isReplica } from "../../model/release/hold.ts";
 import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { withRollbackAuth } from "../../model/service/registry-auth.ts";
 import { getCurrentRevision, getRevisionsAfterRollback } from "../../model/service/revision.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
@@ -32,7 +32,12 @@ import { getReleaseOrCanaryFields } from "./release/task-fields.ts";
  * Writes a reconciler's actions to `draft`, which holds the uncommitted changes of this planning cycle. Returns false
  * if the cycle's budget ran out. The next cycle then reconciles the service again.
  */
-export function applyActions(draft: Draft, service: Service, actions: readonly Action[], cycle: PlanContext): boolean {
+export function applyActions(
+  draft: Draft,
+  service: ConfiguredService,
+  actions: readonly Action[],
+  cycle: PlanContext,
+): boolean {
   if (actions.length === 0) return true;
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
@@ -57,7 +62,7 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
   return true;
 }
 
-function spendBudget(service: Service, action: Action, { budget, spec, networks }: ActionContext): boolean {
+function spendBudget(service: ConfiguredService, action: Action, { budget, spec, networks }: ActionContext): boolean {
   if ("task" in action && action.kind !== "connect") return budget.spend(action.task);
   if (action.kind !== "start") return budget.spendService(service);
   if (action.release !== undefined && !budget.spendService(service)) return false;
@@ -75,7 +80,7 @@ type ActionContext = PlanContext & {
   readonly networks: readonly Network[];
 };
 
-function applyAction(draft: Draft, service: Service, action: Action, cycle: ActionContext): void {
+function applyAction(draft: Draft, service: ConfiguredService, action: Action, cycle: ActionContext): void {
   switch (action.kind) {
     case "start":
       start(draft, service, action, cycle);
@@ -123,7 +128,7 @@ function applyAction(draft: Draft, service: Service, action: Action, cycle: Acti
   }
 }
 
-function start(draft: Draft, service: Service, action: StartAction, cycle: ActionContext): void {
+function start(draft: Draft, service: ConfiguredService, action: StartAction, cycle: ActionContext): void {
   const { now, mint, volumeLocator, clusterIndex } = cycle;
   const homeId = action.nodeId === undefined ? volumeLocator.of(action.slot) : undefined;
   const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
@@ -168,7 +173,7 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
 /** Returns the newest task in the slot that is still stopping, if the new task must wait for that task. */
 function findStoppingPredecessor(
   draft: Draft,
-  service: Service,
+  service: ConfiguredService,
   { slot, nodeId, desired, canary }: StartAction,
   { now, tasksBySlot }: ActionContext,
 ): TaskId | undefined {
@@ -210,7 +215,7 @@ export function withDesiredState(task: Task, desired: DesiredState, now: Instant
 
 function rollBack(
   draft: Draft,
-  service: Service,
+  service: ConfiguredService,
   { message, paused }: Action & { readonly kind: "rollBack" },
   now: Instant,
 ): void {
@@ -252,7 +257,7 @@ function rollBack(
  * Checks whether the service can be rolled back to its previous spec, and returns the reason if it cannot. Another
  * service may have taken the ports or hosts of that spec. A user may also have removed a secret, config or network.
  */
-function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
+function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: ConfiguredService): string | undefined {
   try {
     resolveSpec(draft, spec, service);
     return findBlockingConflict(draft, spec, service);

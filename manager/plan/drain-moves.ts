@@ -5,6 +5,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isLive } from "../../model/task/task.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
@@ -27,7 +28,7 @@ export interface DrainedSlot {
 
 /** Returns the service's first slot whose volume data is on a node that is drained but still running. */
 export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
-  if (!hasNodeVolumes(service.spec.TaskTemplate)) return undefined;
+  if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return undefined;
   for (const slot of listSlots(view, service)) {
     const from = locateSlotData(view, service, slot);
     const node = from === undefined ? undefined : view.node(from);

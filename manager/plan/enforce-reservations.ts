@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGenericResources } from "../../scheduler/generic-resources.ts";
 import { type Demand, getDemand, getExcessDemand, type ResourceAmounts } from "../../scheduler/load.ts";
@@ -62,7 +63,8 @@ function tryReserve(task: Task, capacity: NodeCapacity, keptDemands: Map<TaskId,
 }
 
 function markOvercommittedOrStop(draft: Draft, task: Task, now: Instant): Task {
-  const spec = draft.service(task.serviceId)?.spec;
+  const service = draft.service(task.serviceId);
+  const spec = service && getServingService(service).spec;
   const canKeepRunning =
     spec !== undefined &&
     isRunning(task) &&

@@ -9,8 +9,9 @@ import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findSchemaViolation } from "../../model/node/schema-check.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
-import { isAvailable, type Task } from "../../model/task/task.ts";
+import { getRequestedService, getServingService, isReplica } from "../../model/release/hold.ts";
+import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/task.ts";
 import { getRejectionReasons } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
@@ -52,11 +53,11 @@ export function explainService(view: View, service: Service): readonly NodePlace
  * taken into account.
  */
 export function createPlacementCheck(view: View, service: Service): (node: Node) => readonly string[] {
-  const { requirements, clusterIndex } = getNextTaskRequirements(view, service);
+  const { requirements, clusterIndex } = getNextTaskRequirements(view, getServingService(service));
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
 }
 
-function getNextTaskRequirements(view: View, service: Service) {
+function getNextTaskRequirements(view: View, service: ConfiguredService) {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
@@ -82,7 +83,11 @@ function getNextTaskRequirements(view: View, service: Service) {
 }
 
 function createNodeEvaluator(view: View, service: Service): (node: Node) => NodePlacementResult {
-  const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, service);
+  // During a held update, only a release task or a canary task gets the new spec.
+  const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
+  const isNewSpec = waiting.length > 0 && !waiting.some(isReplica);
+  const next = isNewSpec ? getRequestedService(service) : getServingService(service);
+  const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, next);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const waitingSlotsByNode = getSlotsAwaitingVolumeNode(service, view);
@@ -115,7 +120,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
 
 /** Explains why the service's tasks are still running on a drained node. */
 function explainPendingDrain(service: Service, node: Node, running: readonly Task[]): readonly string[] {
-  const { spec, move } = service;
+  const { spec, move } = getServingService(service);
   const isGradualDrain = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!isGradualDrain || running.length === 0) return [];
   const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;

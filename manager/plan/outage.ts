@@ -7,9 +7,8 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
-import { isReplica } from "../../model/release/hold.ts";
-import { getMode } from "../../model/service/service.ts";
-import type { ServiceSpec } from "../../model/service/spec.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
+import { getMode, type SharedSpec } from "../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
@@ -37,7 +36,7 @@ export function simulateOutage(
   const after = planWithoutNode(view, withOutage(assertPresent(view.node(nodeId), "the node"), cause, now), now);
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
     const service = assertPresent(view.service(serviceId), "the task's service");
-    const { spec } = service;
+    const { spec } = getServingService(service);
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
     if (getMode(spec.Mode).kind.startsWith("global"))
       return { ...outage, reasons: ["global tasks are not rescheduled"] };
@@ -120,7 +119,7 @@ function findReplacements(lost: readonly Task[], after: IndexedView): readonly (
   return lost.map(({ slot }) => replacements.get(slot));
 }
 
-function explainNoReplacement(spec: ServiceSpec, cause: OutageCause): string {
+function explainNoReplacement(spec: SharedSpec, cause: OutageCause): string {
   const { onLost } = getServiceSettings(spec);
   return cause === "drain" || onLost.kind === "replace"
     ? "no replacement task would be started"

@@ -3,8 +3,8 @@ import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
+import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { applyActions } from "./apply-actions.ts";
@@ -150,7 +150,9 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
-    const service = row.removedAt === undefined ? allocateEndpoint(draft, expireHolds(draft, row, cycle.now)) : row;
+    const service = getRequestedService(
+      row.removedAt === undefined ? allocateEndpoint(draft, expireHolds(draft, row, cycle.now)) : row,
+    );
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.spendVisits(dirty.tasks.length);
     const relocatedCount = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
@@ -185,7 +187,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
 
 function reconcile(
   draft: Draft,
-  service: Service,
+  service: ConfiguredService,
   { tasks: allTasks, nodes, cleanSlots }: DirtySlots,
   { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
 ): ReconcileResult {

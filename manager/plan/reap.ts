@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
-import { isReplica } from "../../model/release/hold.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { markOrphaned } from "../../model/task/orphaned-task.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
@@ -101,7 +101,7 @@ function canBeDeleted(draft: Draft, task: Task): boolean {
 
 function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[]): readonly Task[] {
   const retention = draft.cluster()?.spec.Orchestration.TaskHistoryRetentionLimit ?? 5;
-  const attempts = service.spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
+  const attempts = getServingService(service).spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : retention;
   if (limit < 0) return [];
   const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));

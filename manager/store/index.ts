@@ -8,8 +8,8 @@ import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
-import { listActiveSpecs } from "../../model/release/hold.ts";
-import type { Service } from "../../model/service/service.ts";
+import { getRequestedService, listActiveSpecs } from "../../model/release/hold.ts";
+import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
@@ -121,14 +121,14 @@ export function portKey(port: PortConfig): string {
 }
 
 /** Returns a service's networks, from either the task template or the top level of the spec. */
-export function getNetworks(service: Pick<Service, "spec">): NonNullable<Service["spec"]["Networks"]> {
+export function getNetworks(service: { readonly spec: TaskConfig }): NonNullable<TaskConfig["Networks"]> {
   const { TaskTemplate, Networks = [] } = service.spec;
   const templateNetworks = TaskTemplate.Networks ?? [];
   return templateNetworks.length > 0 ? templateNetworks : Networks;
 }
 
 function publishedPorts(service: Service): readonly PortConfig[] {
-  const requested = service.spec.EndpointSpec?.Ports ?? [];
+  const requested = getRequestedService(service).spec.EndpointSpec?.Ports ?? [];
   return [...requested, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 

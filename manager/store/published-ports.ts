@@ -6,6 +6,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getEncryption } from "../../model/network/encryption.ts";
 import { getHostname, isListening } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { portKey } from "./index.ts";
@@ -24,7 +25,7 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
   reserveProxyPorts(view, spec, own);
   // Skip ports that the service already publishes, because the process that listens on such a port may belong to the
   // service itself.
-  const currentPortKeys = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
+  const currentPortKeys = new Set(own && getRequestedService(own).spec.EndpointSpec?.Ports?.map(portKey));
   const newPorts = published.filter((port) => !currentPortKeys.has(portKey(port)));
   const nodes = newPorts.length === 0 ? [] : [...view.nodes()];
   for (const port of newPorts) {
@@ -128,7 +129,7 @@ function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortC
  * then places their tasks on different nodes.
  */
 function rejectSharedPort(port: PortConfig, other: Service): void {
-  const otherPorts = [...other.endpoint.ports, ...(other.spec.EndpointSpec?.Ports ?? [])].filter(
+  const otherPorts = [...other.endpoint.ports, ...(getRequestedService(other).spec.EndpointSpec?.Ports ?? [])].filter(
     (candidate) => (candidate.PublishedPort ?? 0) > 0 && portKey(candidate) === portKey(port),
   );
   const ingress = otherPorts.some((candidate) => candidate.PublishMode === "ingress");

@@ -12,7 +12,7 @@ import type { HttpRoute } from "../../model/http/route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
-import type { Service } from "../../model/service/service.ts";
+import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
@@ -131,6 +131,6 @@ function requireOwnHost(
   throw invalid(`label ${label}: host ${host} is in use ${owner}; use another host, or remove the other route first`);
 }
 
-function getStack({ Labels }: ServiceSpec): string {
+function getStack({ Labels }: SharedSpec): string {
   return Labels[stackLabel] ?? "";
 }

@@ -8,7 +8,8 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
+import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
@@ -17,7 +18,8 @@ import { expandText } from "../../model/template/expand.ts";
  * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
  * uses the local volume on each node.
  */
-export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
+export function followsVolumes(service: Service): boolean {
+  const { spec } = getServingService(service);
   return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
 }
 
@@ -67,9 +69,9 @@ export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
  */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
-    const { Mounts = [] } = service.spec.TaskTemplate.ContainerSpec;
+    const Mounts = listActiveSpecs(service).flatMap(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Mounts ?? []);
     const namedMounts = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
-    return namedMounts.map(({ Source = "" }) => ({ source: Source, service }));
+    return [...new Set(namedMounts.map(({ Source = "" }) => Source))].map((source) => ({ source, service }));
   });
   const mountsBySource = Map.groupBy(mounts, ({ source }) => source);
   return (copy) => {
@@ -147,7 +149,7 @@ export function inferUnreportedCopies(
   }
   return [...volumeNodes].flatMap(([slot, nodeId]) => {
     const node = view.volumeReport(nodeId) === undefined ? findNode(nodeId) : undefined;
-    return node === undefined ? [] : inferCopies(view, getNextTask(service, slot), { node, now });
+    return node === undefined ? [] : inferCopies(view, getNextTask(getServingService(service), slot), { node, now });
   });
 }
 
@@ -155,7 +157,7 @@ export function inferUnreportedCopies(
  * Returns the values for expanding the volume name templates of a slot's next task. The task ID is a placeholder,
  * because volume names never depend on the task ID.
  */
-export function getNextTask({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
+export function getNextTask({ id, spec }: ConfiguredService, slot: number): TemplateTask & Pick<Task, "spec"> {
   const taskId = "next" as Task["id"]; // The task does not exist yet, so its ID is a placeholder.
   return {
     id: taskId,

@@ -10,6 +10,7 @@ import {
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
@@ -122,7 +123,7 @@ export class VolumeLocator {
   #mayHoldUnreportedVolume(nodeId: NodeId, slot: number): boolean {
     const node = this.#view.node(nodeId);
     if (node === undefined) return false;
-    const task = { ...getNextTask(this.#service, slot), spec: this.#spec };
+    const task = { ...getNextTask(getServingService(this.#service), slot), spec: this.#spec };
     const names = getVolumeNames(task, getTemplateNode(nodeId, node));
     if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
     const report = this.#view.volumeReport(nodeId);
@@ -273,7 +274,11 @@ export class VolumeLocator {
 
   #getMountedVolume(source: string, slot: number): MountedVolume {
     const getNameForSlot = (number: number) =>
-      expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholderNodeId, undefined));
+      expandVolumeName(
+        source,
+        getNextTask(getServingService(this.#service), number),
+        getTemplateNode(placeholderNodeId, undefined),
+      );
     const isPerSlot = source.includes("{{") && getNameForSlot(slot) !== getNameForSlot(slot + 1);
     const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
     if (known !== undefined) return known;
@@ -302,7 +307,7 @@ export class VolumeLocator {
   }
 
   #getCopies(source: string, slot: number): Volume[] {
-    const task = getNextTask(this.#service, slot);
+    const task = getNextTask(getServingService(this.#service), slot);
     if (!/\{\{.*Node/s.test(source)) {
       const name = expandVolumeName(source, task, getTemplateNode(placeholderNodeId, undefined));
       return name === undefined ? [] : [...this.#view.volumesNamed(name)];

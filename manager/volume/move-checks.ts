@@ -4,12 +4,12 @@ import { mayHoldLocalData, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
-import { getServingService } from "../../model/release/hold.ts";
+import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { findSlotHold } from "../../model/service/hold.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
@@ -50,13 +50,17 @@ export function locateSlotData(view: View, service: Service, slot: number): Node
   const tasks = getSlotTasks(view, service, slot);
   const running = tasks.find((task) => isLive(task) && task.status.runningAt !== undefined);
   if (running !== undefined) return running.nodeId;
-  const locator = new VolumeLocator(view, service, service.spec.TaskTemplate);
+  const locator = new VolumeLocator(view, service, getServingService(service).spec.TaskTemplate);
   const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? service.homes?.[slot]);
   return location.kind === "node" ? location.nodeId : undefined;
 }
 
 export function getSlotVolumes(view: View, service: Service, slot: number, nodeId: NodeId): readonly string[] {
-  return [...new Set(getVolumeNames(getNextTask(service, slot), getTemplateNode(nodeId, view.node(nodeId))))].sort();
+  return [
+    ...new Set(
+      getVolumeNames(getNextTask(getServingService(service), slot), getTemplateNode(nodeId, view.node(nodeId))),
+    ),
+  ].sort();
 }
 
 /**
@@ -69,11 +73,12 @@ export function staysDuringDrain(service: Service, task: Task, node: Node): bool
 }
 
 /** Returns the reason why this kind of service cannot be moved, or undefined if it can be moved. */
-export function findServiceProblem({ spec }: Service): string | undefined {
+export function findServiceProblem(service: Service): string | undefined {
+  const { spec } = getServingService(service);
   if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
   if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
-  const { keepsVolumes, requiresAllReplicas } = getServiceSettings(spec);
-  if (!keepsVolumes) return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
+  const { requiresAllReplicas } = getServiceSettings(spec);
+  if (!keepsVolumes(spec)) return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
   return requiresAllReplicas
     ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value`
     : undefined;
@@ -91,9 +96,12 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
   if (locateSlotData(view, service, plan.slot) !== node.id) return `the task's data is no longer on ${hostname}`;
   if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
     return "the service's volumes have changed";
-  // While an update waits for its release command or canary, the next task still uses the previous spec and needs all
-  // of that spec's volumes.
-  if (getSlotVolumes(view, getServingService(service), plan.slot, node.id).join() !== plan.volumes.join())
+  // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.
+  const pendingVolumes = getVolumeNames(
+    getNextTask(getRequestedService(service), plan.slot),
+    getTemplateNode(node.id, node),
+  );
+  if ([...new Set(pendingVolumes)].sort().join() !== plan.volumes.join())
     return "an unfinished update changes the service's volumes: complete the update or roll it back first";
   for (const name of plan.volumes) {
     const copy = view.volume(volumeId(node.id, name));
@@ -133,8 +141,11 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
   const hostname = getHostname(node);
   if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
   if (node.spec.Availability !== "active") return `node ${hostname} has the availability ${node.spec.Availability}`;
-  if (!satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node))
+  const isExcludedBy = ({ spec }: ConfiguredService) => !satisfiesConstraints(getConstraints(spec.TaskTemplate), node);
+  if (isExcludedBy(getRequestedService(service)))
     return `the service's placement constraints exclude ${hostname}: remove the constraint first`;
+  if (isExcludedBy(getServingService(service)))
+    return `the placement constraints of the version that is still running exclude ${hostname}: complete the unfinished update first, or roll it back and remove the constraint`;
   if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
     return "the names of the service's volumes depend on the node";
   for (const name of plan.volumes) {

@@ -5,7 +5,7 @@ import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { type Cron, getNextRun, validateCron } from "../labels/schedule.ts";
 import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
-import { getMode } from "../service/service.ts";
+import { getMode, type SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import type { BackupMode } from "./api.ts";
 import { parseRetention, type Retention } from "./retention.ts";
@@ -149,7 +149,7 @@ function requireEligibleService(spec: ServiceSpec): void {
  * Checks that the stack name can be used in a repository path. Throws INVALID with a message that starts with
  * `subject`.
  */
-export function requireSafeStackName({ Labels }: ServiceSpec, subject: string): void {
+export function requireSafeStackName({ Labels }: SharedSpec, subject: string): void {
   const stack = Labels[stackLabel];
   if (stack !== undefined && !isSafeRepositoryName(stack))
     throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);

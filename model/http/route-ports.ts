@@ -1,4 +1,5 @@
 import { getServiceSettings } from "../labels/settings.ts";
+import { getRequestedService } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { PortConfig } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
@@ -10,7 +11,7 @@ import type { HttpRoute } from "./route.ts";
  * that have not been replaced yet keep the previous port.
  */
 export function getTaskPort(service: Service, route: HttpRoute, task: Task): number {
-  const { spec, specVersion, previousSpec, previousSpecVersion } = service;
+  const { spec, specVersion, previousSpec, previousSpecVersion } = getRequestedService(service);
   if (previousSpec === undefined || task.specVersion === specVersion || task.specVersion !== previousSpecVersion)
     return route.port;
   const { port = route.port } = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name) ?? {};

@@ -1,4 +1,5 @@
 import type { View } from "../cluster/view.ts";
+import { getRequestedService } from "../release/hold.ts";
 import { isTerminal } from "../task/task.ts";
 import { getSpecDigest, getStackName } from "./lookup.ts";
 
@@ -28,7 +29,7 @@ export function listImageReferences(view: View): ReadonlyMap<string, readonly Im
     if (referencesByService.get(key)?.isCurrent !== true)
       references.set(digest, referencesByService.set(key, reference));
   };
-  for (const { spec, previousSpec, revisions = [], removedAt } of view.services()) {
+  for (const { spec, previousSpec, revisions = [], removedAt } of [...view.services()].map(getRequestedService)) {
     if (removedAt !== undefined) continue;
     for (const version of [spec, previousSpec, ...revisions.map((revision) => revision.spec)]) {
       const reference = { stack: getStackName(version?.Labels), service: spec.Name, isCurrent: version === spec };

@@ -3,7 +3,7 @@ import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
-import { getMode, type Service } from "../service/service.ts";
+import { type ConfiguredService, getMode, type Service } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
 /** Service label that sets the autoscaler's replica range, such as `2..10`. */
@@ -68,7 +68,10 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
  * autoscaled service keeps its current count if the request omits the count, or if the requested count equals either
  * the current count or the previously requested count.
  */
-export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
+export function applyRequestedReplicas(
+  spec: ServiceSpec,
+  service?: Service,
+): Pick<ConfiguredService, "spec" | "scale"> {
   const range = parseAutoscale(spec);
   const mode = getMode(spec.Mode);
   if (mode.kind !== "replicated") return { spec };

@@ -1,7 +1,7 @@
 import { type HttpRoute, parseStoredRoutes } from "../http/route.ts";
 import { type Canary, parseCanary } from "../release/canary.ts";
 import { parseReleaseCommand, type ReleaseCommand } from "../release/release-command.ts";
-import type { ServiceSpec } from "../service/spec.ts";
+import type { SharedSpec } from "../service/service.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
 import { isSticky, parsePublishOn, usesIpv6Relay } from "./load-balancing.ts";
@@ -9,13 +9,12 @@ import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";
 import { type BackOff, type NodeLossPolicy, parseBackOff, parseNodeLossPolicy, rebalanceLabel } from "./service.ts";
 import { isStopped } from "./stopped.ts";
-import { keepsVolumes } from "./volume-affinity.ts";
 
 /**
  * Returns the settings that are configured through a service's labels. Specs are immutable, so each label is parsed on
  * first use and cached per spec. Reading a setting throws INVALID if the label's value is invalid.
  */
-export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
+export function getServiceSettings(spec: SharedSpec): ServiceSettings {
   const cachedSettings = settingsCache.get(spec);
   if (cachedSettings !== undefined) return cachedSettings;
   const newSettings = new ServiceSettings(spec);
@@ -23,12 +22,12 @@ export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
   return newSettings;
 }
 
-const settingsCache = new WeakMap<ServiceSpec, ServiceSettings>();
+const settingsCache = new WeakMap<SharedSpec, ServiceSettings>();
 
 class ServiceSettings {
-  readonly #spec: ServiceSpec;
+  readonly #spec: SharedSpec;
 
-  constructor(spec: ServiceSpec) {
+  constructor(spec: SharedSpec) {
     this.#spec = spec;
   }
 
@@ -60,9 +59,6 @@ class ServiceSettings {
   }
   get isStopped(): boolean {
     return this.#memoize("isStopped", isStopped(this.#spec));
-  }
-  get keepsVolumes(): boolean {
-    return this.#memoize("keepsVolumes", keepsVolumes(this.#spec));
   }
   /** The number of tasks that must keep running during planned disruptions. */
   get minAvailable(): number {

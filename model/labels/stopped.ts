@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import type { SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
 /** Service label: `true` stops the tasks but keeps the spec, including the replica count. */
@@ -15,6 +16,6 @@ export function withStoppedLabel(spec: ServiceSpec, stopped: boolean): ServiceSp
 }
 
 /** Returns the new `startedAt` field if this spec change starts a stopped service. */
-export function getStartedAt(before: ServiceSpec, after: ServiceSpec, now: Instant): { readonly startedAt?: Instant } {
+export function getStartedAt(before: SharedSpec, after: SharedSpec, now: Instant): { readonly startedAt?: Instant } {
   return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
 }

@@ -3,6 +3,7 @@ import { getMode } from "../service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../service/spec.ts";
 import { minAvailableLabel } from "./min-available.ts";
 import { getServiceSettings } from "./settings.ts";
+import { keepsVolumes } from "./volume-affinity.ts";
 
 /**
  * Returns the effective update order. The configured order is overridden in two cases, to avoid a deadlock. If all
@@ -15,7 +16,7 @@ export function getUpdateOrder(
 ): NonNullable<UpdateConfig["Order"]> {
   const settings = getServiceSettings(spec);
   if (settings.onLost.kind === "fence") return "stop-first";
-  if (config?.Order === "start-first" || (settings.requiresAllReplicas && !settings.keepsVolumes)) return "start-first";
+  if (config?.Order === "start-first" || (settings.requiresAllReplicas && !keepsVolumes(spec))) return "start-first";
   return "stop-first";
 }
 
@@ -25,9 +26,7 @@ export function getUpdateOrder(
  */
 export function startsReplacementFirst(spec: ServiceSpec): boolean {
   const isReplicated = getMode(spec.Mode).kind === "replicated";
-  return (
-    isReplicated && !getServiceSettings(spec).keepsVolumes && getUpdateOrder(spec, spec.UpdateConfig) === "start-first"
-  );
+  return isReplicated && !keepsVolumes(spec) && getUpdateOrder(spec, spec.UpdateConfig) === "start-first";
 }
 
 /**
@@ -40,7 +39,7 @@ export function validateMinAvailable(spec: ServiceSpec): void {
   if (getMode(spec.Mode).kind !== "replicated") {
     throw invalid(`${label}: only supported for replicated services; remove the label`);
   }
-  const { requiresAllReplicas, onLost, keepsVolumes } = getServiceSettings(spec);
+  const { requiresAllReplicas, onLost } = getServiceSettings(spec);
   if (!requiresAllReplicas) return;
   const prefix = `${label}: ${text} requires all replicas to keep running`;
   if (onLost.kind === "fence") {
@@ -48,7 +47,7 @@ export function validateMinAvailable(spec: ServiceSpec): void {
       `${prefix}, but label skein.on-lost=fence does not allow a new task to start before the old task stops; use a lower value`,
     );
   }
-  if (keepsVolumes && spec.UpdateConfig?.Order !== "start-first") {
+  if (keepsVolumes(spec) && spec.UpdateConfig?.Order !== "start-first") {
     const reason =
       "a replica with volume data (label skein.volume-affinity) must stop its old task before starting a new task";
     throw invalid(`${prefix}, but ${reason}; use a lower value, or set UpdateConfig.Order to start-first`);

@@ -1,9 +1,10 @@
 import { omit } from "../../base/collections.ts";
 import type { TaskId } from "../../base/id.ts";
+import type { View } from "../cluster/view.ts";
 import { isSameRegistry } from "../service/registry-auth.ts";
-import type { Service, UpdateStatus } from "../service/service.ts";
-import type { ServiceSpec } from "../service/spec.ts";
-import type { Task } from "../task/task.ts";
+import type { ConfiguredService, Service, TaskConfig, UpdateStatus } from "../service/service.ts";
+import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
+import { isTerminal, type Task } from "../task/task.ts";
 
 /*
  * An update is "held" while its release command runs, and while its canary tasks wait to be promoted. During that time,
@@ -39,9 +40,9 @@ export type HoldPhase =
   | "canary_failed";
 
 export type HeldUpdateStatus = UpdateStatus & { readonly hold: UpdateHold };
-export type HeldService = Service & { readonly updateStatus: HeldUpdateStatus };
+export type HeldService = ConfiguredService & { readonly updateStatus: HeldUpdateStatus };
 
-export function isHeld(service: Service): service is HeldService {
+export function isHeld<Row extends Service>(service: Row): service is Row & Pick<HeldService, "updateStatus"> {
   return service.updateStatus?.hold !== undefined;
 }
 
@@ -53,7 +54,10 @@ export function isCanaryPhase({ phase }: UpdateHold): boolean {
  * Identifies one attempt at an update that has a release command or canary tasks. Each retry and each new spec starts a
  * new attempt.
  */
-export function getAttemptKey({ specVersion, updateStatus }: HeldService): string {
+export function getAttemptKey({
+  specVersion,
+  updateStatus,
+}: Pick<HeldService, "specVersion" | "updateStatus">): string {
   return `${specVersion}/${updateStatus.startedAt}`;
 }
 
@@ -87,7 +91,8 @@ export function isExcludedFromTraffic(task: Task): boolean {
  * or canary stage, the result has the previous task template, networks and ports, but the current labels and replica
  * count. Otherwise `service` is returned unchanged.
  */
-export function getServingService(service: Service): Service {
+export function getServingService(row: Service): ConfiguredService {
+  const service = getRequestedService(row);
   const { spec, previousSpec, previousSpecVersion } = service;
   if (!isHeld(service) || previousSpec === undefined || previousSpecVersion === undefined) return service;
   const servingService = servingServiceCache.get(service) ?? {
@@ -99,11 +104,33 @@ export function getServingService(service: Service): Service {
   return servingService;
 }
 
-const servingServiceCache = new WeakMap<Service, Service>();
+const servingServiceCache = new WeakMap<Service, ConfiguredService>();
+
+/**
+ * Returns the service with the spec that a user submitted last. This is the spec to show to clients, and to base the
+ * next update on. During a held update no replica runs it, so it says nothing about where the data is or what a task can
+ * access.
+ */
+export function getRequestedService(service: Service): ConfiguredService {
+  return service as ConfiguredService;
+}
 
 /** Returns the specs from which the service may create tasks. */
 export function listActiveSpecs(service: Service): readonly ServiceSpec[] {
-  return isHeld(service) && service.previousSpec !== undefined ? [service.spec, service.previousSpec] : [service.spec];
+  const { spec, previousSpec } = getRequestedService(service);
+  return isHeld(service) && previousSpec !== undefined ? [spec, previousSpec] : [spec];
+}
+
+/**
+ * Returns every task config that runs or can still run: both configs of a held update, and those of the tasks that have
+ * not stopped yet. A permission or safety check must hold for all of them.
+ */
+export function listConfigs(view: Pick<View, "tasksOfService">, service: Service): readonly TaskConfig[] {
+  const specs = listActiveSpecs(service);
+  const templates = new Set<TaskSpec>();
+  for (const task of view.tasksOfService(service.id)) if (!isTerminal(task)) templates.add(task.spec);
+  for (const { TaskTemplate } of specs) templates.delete(TaskTemplate);
+  return [...specs, ...[...templates].map((TaskTemplate) => ({ TaskTemplate }))];
 }
 
 /**
@@ -112,7 +139,7 @@ export function listActiveSpecs(service: Service): readonly ServiceSpec[] {
  */
 export function getTaskRegistryAuth(service: Service | undefined, task: Task): string | undefined {
   if (service === undefined || !isHeld(service) || !isReplica(task)) return service?.registryAuth;
-  return service.previousSpec !== undefined && !isSameRegistry(service.spec, service.previousSpec)
+  return service.previousSpec !== undefined && !isSameRegistry(getRequestedService(service).spec, service.previousSpec)
     ? service.previousRegistryAuth
     : service.registryAuth;
 }

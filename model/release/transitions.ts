@@ -2,10 +2,16 @@ import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { producesSameTasks } from "../service/canonical-spec.ts";
-import { getMode, type Service, type UpdateStatus } from "../service/service.ts";
+import {
+  type ConfiguredService,
+  getMode,
+  type Service,
+  type SharedSpec,
+  type UpdateStatus,
+} from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { countCanaries } from "./canary.ts";
-import type { HeldService, HeldUpdateStatus } from "./hold.ts";
+import { getRequestedService, type HeldService, type HeldUpdateStatus } from "./hold.ts";
 
 /*
  * Decides which updates must wait for a release command or for a canary promotion. Also builds the update status at the
@@ -25,7 +31,10 @@ export function hasSameContainer(before: ServiceSpec, after: ServiceSpec): boole
  * Returns the number of canary tasks for an update. Returns 0 if the update only forces a restart or changes placement
  * or ports.
  */
-export function countRequiredCanaries({ spec, previousSpec }: Pick<Service, "spec" | "previousSpec">): number {
+export function countRequiredCanaries({
+  spec,
+  previousSpec,
+}: Pick<ConfiguredService, "spec" | "previousSpec">): number {
   const { canary } = getServiceSettings(spec);
   const mode = getMode(spec.Mode);
   if (canary === undefined || previousSpec === undefined || mode.kind !== "replicated") return 0;
@@ -64,8 +73,8 @@ export function getRollingUpdateStatus({
   return previousSpec === undefined ? undefined : { state: "updating", startedAt, message: "update in progress" };
 }
 
-export function withUpdateStatus(service: Service, updateStatus: UpdateStatus | undefined): Service {
-  const { updateStatus: _, ...rest } = service;
+export function withUpdateStatus(service: Service, updateStatus: UpdateStatus | undefined): ConfiguredService {
+  const { updateStatus: _, ...rest } = getRequestedService(service);
   return updateStatus === undefined ? rest : { ...rest, updateStatus };
 }
 
@@ -84,7 +93,7 @@ export function failCanaries({ spec, updateStatus }: HeldService, reason: string
  * Returns a hint with the command for retrying the update. The hint is appended to the failure message, because the
  * docker CLI shows only that message.
  */
-export function formatRetryHint({ Name }: ServiceSpec): string {
+export function formatRetryHint({ Name }: SharedSpec): string {
   return `${retryHintPrefix} deploy again or run "docker service update ${Name}"`;
 }
 

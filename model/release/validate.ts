@@ -1,7 +1,7 @@
 import { invalid } from "../../base/error.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { getServiceSettings } from "../labels/settings.ts";
-import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { getMode } from "../service/service.ts";
 import type { Mount, ServiceSpec } from "../service/spec.ts";
 import { type Canary, canaryLabels } from "./canary.ts";
@@ -35,13 +35,13 @@ function isSharedAndWritable({ Type, Source = "", ReadOnly }: Mount): boolean {
 
 function validateCanary(spec: ServiceSpec, { previewRoute, receivesTraffic }: Canary): void {
   const label = `label ${canaryLabels.size}`;
-  const { onLost, keepsVolumes, routes } = getServiceSettings(spec);
+  const { onLost, routes } = getServiceSettings(spec);
   if (getMode(spec.Mode).kind !== "replicated")
     throw invalid(`${label}: only supported for replicated services; remove the label`);
   const prefix = `${label}: a canary task runs alongside the old task`;
   if (onLost.kind === "fence")
     throw invalid(`${prefix}, which is not allowed with skein.on-lost=fence; remove one of the labels`);
-  if (keepsVolumes) {
+  if (keepsVolumes(spec)) {
     throw invalid(
       `${prefix}, so both tasks would use the same local volume; remove the label, ` +
         `or set ${volumeAffinityLabel}=off if the volume's data is disposable`,

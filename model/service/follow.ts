@@ -3,6 +3,7 @@ import { omit } from "../../base/collections.ts";
 import { parseFollowInterval } from "../labels/follow.ts";
 import { isStopped } from "../labels/stopped.ts";
 import { parseRegistryReference } from "../registry/reference.ts";
+import { getRequestedService } from "../release/hold.ts";
 import { findActiveRun } from "./job-run.ts";
 import type { Service } from "./service.ts";
 import type { Placement, ServiceSpec } from "./spec.ts";
@@ -56,7 +57,7 @@ export function blocksAutomaticUpdate({ updateStatus, runs }: Service): boolean 
 
 /** Whether the service should be updated automatically if its image tag points to this digest. */
 export function isNewDigest(service: Service, digest: string): boolean {
-  return digest !== getDigest(service.spec) && !wasRolledBack(service, digest);
+  return digest !== getDigest(getRequestedService(service).spec) && !wasRolledBack(service, digest);
 }
 
 /**
@@ -84,7 +85,7 @@ export function recordTagCheck(
     return failure?.reason === reason ? follow : { ...follow, failure: { reason, since: failure?.since ?? now } };
   }
   const { digest } = check;
-  if (digest !== getDigest(service.spec)) {
+  if (digest !== getDigest(getRequestedService(service).spec)) {
     if (skipped?.digest !== digest) return { ...rest, skipped: { digest, since: now } };
     return failure === undefined ? follow : { ...rest, skipped };
   }
@@ -97,7 +98,7 @@ export function recordTagCheck(
 /** Returns the `follow` state of the service after a rollback to the spec `to`. */
 export function recordRollback(service: Service, to: ServiceSpec, now: Instant): Pick<Service, "follow"> {
   const hasFollowLabel = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
-  const [digest, restoredDigest] = [getDigest(service.spec), getDigest(to)];
+  const [digest, restoredDigest] = [getDigest(getRequestedService(service).spec), getDigest(to)];
   if ((!hasFollowLabel && service.follow === undefined) || digest === undefined || digest === restoredDigest) return {};
   const { skipped: _, ...follow } = service.follow ?? {};
   const otherRolledBackDigests = (follow.rolledBack ?? []).filter(

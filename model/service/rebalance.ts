@@ -1,6 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
+import { keepsVolumes } from "../labels/volume-affinity.ts";
+import { getServingService } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
 import { getMode, type Service } from "./service.ts";
 
@@ -30,7 +32,8 @@ export function getRebalanceBlockedReason(service: Service): string | undefined 
   if (settings.isStopped) return "is stopped";
   if (settings.onLost.kind === "fence")
     return "never runs two tasks of a replica at the same time (skein.on-lost=fence)";
-  if (settings.keepsVolumes) return "has local volume data on its nodes (skein.volume-affinity)";
+  if (keepsVolumes(getServingService(service).spec))
+    return "has local volume data on its nodes (skein.volume-affinity)";
   const { affinity } = settings;
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
     return "uses custom node ranking (skein.prefer, skein.rank)";

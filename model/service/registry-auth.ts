@@ -1,4 +1,4 @@
-import type { Service } from "./service.ts";
+import type { ConfiguredService } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
@@ -6,7 +6,7 @@ import type { ServiceSpec } from "./spec.ts";
  * are preferred, because they are the most likely to be valid. If the image of `to` is in a different registry, the
  * credentials that were sent with that image are used instead.
  */
-export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
+export function withRollbackAuth(service: ConfiguredService, to: ServiceSpec): ConfiguredService {
   const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);
   const { spec, previousSpec } = service;
   const usesPreviousAuth = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
@@ -48,7 +48,7 @@ export function bindAuthToRegistry(auth: string, spec: ServiceSpec): string {
  * Older versions stored credentials without recording their registry. This function adds the registry, and must be
  * called before the service's spec changes.
  */
-export function withRegistryBoundAuth(service: Service): Service {
+export function withRegistryBoundAuth(service: ConfiguredService): ConfiguredService {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
   const ensureBoundToRegistry = (auth: string, to: ServiceSpec): string =>
     decodeCredentials(auth)?.registry === undefined ? bindAuthToRegistry(auth, to) : auth;

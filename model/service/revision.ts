@@ -3,8 +3,9 @@ import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
 import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
 import { withStoppedLabel } from "../labels/stopped.ts";
+import { getRequestedService } from "../release/hold.ts";
 import { recordRollback } from "./follow.ts";
-import type { Service } from "./service.ts";
+import type { ConfiguredService, Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 import { isSame } from "./spec-equality.ts";
 import { getUpdateFailure, type UpdateFailure } from "./update-failure.ts";
@@ -34,11 +35,11 @@ export interface RevisionOrigin {
 }
 
 type TargetRevision = Pick<Revision, "spec" | "specVersion">;
-type RevisionFields = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
+type RevisionFields = Pick<ConfiguredService, "spec" | "specVersion" | "revision" | "revisions">;
 
 /** Returns the service's current revision. */
 export function getCurrentRevision(service: Service): Revision {
-  const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = service;
+  const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = getRequestedService(service);
   const failure = getUpdateFailure(service);
   return { ...revision, spec, specVersion, ...(failure && { failure }) };
 }
@@ -57,7 +58,7 @@ export function getRollbackTarget(service: Service): TargetRevision | undefined 
   if (spec === undefined) return undefined;
   const { number } = getCurrentRevision(service);
   const before = service.revisions?.findLast((revision) => revision.number < number && revision.wasHeld !== true);
-  return before !== undefined && isSame(withoutForceUpdate(service.spec), withoutForceUpdate(spec))
+  return before !== undefined && isSame(withoutForceUpdate(getRequestedService(service).spec), withoutForceUpdate(spec))
     ? before
     : { spec, specVersion };
 }
@@ -67,7 +68,7 @@ export function getRollbackTarget(service: Service): TargetRevision | undefined 
  * unversioned fields (see `withoutUnversionedFields`).
  */
 export function getRevisionsAfterUpdate(service: Service, to: TargetRevision, origin: RevisionOrigin): RevisionFields {
-  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
+  if (isSameRevision(getRequestedService(service).spec, to.spec)) return keepRevision(service, to);
   const last = Math.max(...listRevisions(service).map(({ number }) => number));
   return {
     ...to,
@@ -90,7 +91,7 @@ export function getRevisionsAfterRollback(
 
 /** If the history still contains a revision with this spec, reuses that revision. */
 function restoreRevision(service: Service, to: TargetRevision, origin: RevisionOrigin): RevisionFields {
-  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
+  if (isSameRevision(getRequestedService(service).spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
   const matchingRevision = revisions.findLast(
     (revision) => revision.wasHeld !== true && isSameRevision(revision.spec, to.spec),

@@ -13,10 +13,26 @@ import type { Revision } from "./revision.ts";
 import type { PortConfig, ServiceMode, ServiceSpec } from "./spec.ts";
 import type { AutomaticRollback, UpdateFailure } from "./update-failure.ts";
 
+/** The parts of a spec that determine its tasks. */
+export type TaskConfig = Pick<ServiceSpec, "TaskTemplate" | "Networks" | "EndpointSpec">;
+
+/** A spec whose task config cannot be read. `TaskTemplate` stays required, so that no writer can leave it out. */
+export type SharedSpec = Omit<ServiceSpec, keyof TaskConfig> & { readonly TaskTemplate: unknown };
+
+/** A service for which the reader has chosen one of its task configs. */
+export interface ConfiguredService extends Service {
+  readonly spec: ServiceSpec;
+}
+
+/**
+ * A stored service. During a held update it has two task configs: the replicas run one, and the other waits for a
+ * release command or a canary. This type therefore hides the task config, and each reader must choose with
+ * `getServingService`, `getRequestedService` or `listConfigs`.
+ */
 export interface Service {
   readonly id: ServiceId;
   readonly meta: Meta;
-  readonly spec: ServiceSpec;
+  readonly spec: SharedSpec;
   /**
    * Incremented when TaskTemplate or EndpointSpec changes, starting at 1. A task with an older version is out of date.
    */

@@ -1,5 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
+import { getServingService } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { Task } from "../task/task.ts";
 
@@ -39,6 +40,7 @@ export function listIncomingTasks(
 ): readonly Pick<Task, "spec" | "serviceLabels">[] {
   return [...services]
     .filter(({ move }) => isMoveActive(move) && move.to === nodeId)
+    .map(getServingService)
     .map(({ spec }) => ({ spec: spec.TaskTemplate, serviceLabels: spec.Labels }));
 }
 

@@ -4,6 +4,7 @@ import { shouldRestart } from "../../manager/plan/reconcile/restart.ts";
 import type { State } from "../../manager/store/state.ts";
 import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import { findActiveRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, isLive, isSuccessor, isTerminal, type Task } from "../../model/task/task.ts";
@@ -138,7 +139,10 @@ function isSettled(members: readonly Task[]): boolean {
   return newest !== undefined && !shouldRestart(newest, remaining);
 }
 
-function listEligibleNodes(state: State, { spec: { TaskTemplate: spec } }: Service): readonly string[] {
+function listEligibleNodes(state: State, service: Service): readonly string[] {
+  const {
+    spec: { TaskTemplate: spec },
+  } = getServingService(service);
   const constraints = parseConstraints(spec.Placement?.Constraints ?? []);
   return [...state.nodes()]
     .filter((node) => node.status.state !== "down" && node.spec.Availability === "active")
@@ -151,7 +155,7 @@ function listEligibleNodes(state: State, { spec: { TaskTemplate: spec } }: Servi
  * tasks cannot be scheduled.
  */
 function checkUpdateFinished(state: State, service: Service, tasks: readonly Task[]): void {
-  const { updateStatus: { state: step = "" } = {}, spec } = service;
+  const { updateStatus: { state: step = "" } = {}, spec } = getServingService(service);
   const isOver = !["updating", "rollback_started", "paused", "rollback_paused"].includes(step);
   const left = tasks.find(
     (task) => isLive(task) && task.nodeId === undefined && task.specVersion !== service.specVersion,
@@ -181,7 +185,7 @@ function isActive(state: State, task: Task): boolean {
 }
 
 function checkHistoryLimit(state: State, service: Service, tasks: readonly Task[]): void {
-  const attempts = service.spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
+  const attempts = getServingService(service).spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : (state.cluster()?.spec.Orchestration.TaskHistoryRetentionLimit ?? 5);
   const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   for (const [slot, history] of Map.groupBy(dead, (task) => slotName(service, task))) {

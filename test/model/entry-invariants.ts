@@ -9,6 +9,7 @@ import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import {
   compareStates,
@@ -208,7 +209,7 @@ function checkTaskCounts(state: State, service: Service): void {
   for (const [slot, all] of slots) {
     const live = all.filter((task) => task.away === undefined);
     const more = isAtMinimum ? 2 : countExtraTasks(live);
-    const current = live.filter((task) => !isOutdated(task, service, state)).length;
+    const current = live.filter((task) => !isOutdated(task, getServingService(service), state)).length;
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
     const moved = live.filter((task) => replacesLiveTask(state, task, live)).length;
     assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
@@ -265,7 +266,8 @@ function checkJobLimits(service: Service, tasks: readonly Task[]): void {
   assertInvariant(CompletedTasks <= places, `${name} has ${CompletedTasks} completions in ${places} slots`);
 }
 
-function updateOrder({ spec, updateStatus }: Service): string {
+function updateOrder(service: Service): string {
+  const { spec, updateStatus } = getServingService(service);
   const isBack = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
   return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig);
 }
@@ -303,6 +305,7 @@ function checkNodeAllowed(state: State, task: Task): void {
  * Whether a task may temporarily keep running on a drained node. It may do so until its replacement is running, or
  * until enough other tasks are running.
  */
-function mayStayOnDrainedNode({ spec }: Service, task: Task): boolean {
+function mayStayOnDrainedNode(service: Service, task: Task): boolean {
+  const { spec } = getServingService(service);
   return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
 }

@@ -6,6 +6,7 @@ import { type AffinityTerm, parseAffinity } from "../../model/labels/affinity.ts
 import { getNextRun, parseSchedule, type Schedule } from "../../model/labels/schedule.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { JobRuns } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { compareStates, isLive, type Task } from "../../model/task/task.ts";
@@ -29,7 +30,7 @@ export class ExtensionInvariants {
     for (const { change, before } of changes) {
       if (change.table === "service") {
         const old = before as Service | undefined; // The cast is safe because this is a service change.
-        if (change.row === undefined || !keepsVolumes(change.row.spec))
+        if (change.row === undefined || !keepsVolumes(getServingService(change.row).spec))
           this.#volumeNodes.delete(change.id as ServiceId);
         if (change.row !== undefined) this.#checkRuns(old, change.row, now);
       }
@@ -55,7 +56,12 @@ export class ExtensionInvariants {
   #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
     const service = state.service(serviceId);
     if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
-    if (!hasNumberedSlots(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
+    if (
+      !hasNumberedSlots(service) ||
+      !keepsVolumes(getServingService(service).spec) ||
+      state.node(nodeId) === undefined
+    )
+      return;
     const volumeNodesBySlot = this.#volumeNodes.get(serviceId) ?? new Map<number, VolumeNode>();
     const known = volumeNodesBySlot.get(slot);
     const isNewer =

@@ -10,6 +10,7 @@ import { findBackups, getFilterTags, type StoredBackup } from "../../../model/ba
 import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { findLastNode, getNodeName } from "../../backup/replica.ts";
 import { listSlots } from "../../backup/slots.ts";
@@ -65,7 +66,7 @@ export async function listBackups(
   signal: AbortSignal,
 ): Promise<readonly StoredBackup[]> {
   const view = manager.view();
-  const replica = service && { service, slot: slot ?? listSlots(view, service)[0] ?? 1 };
+  const replica = service && { service: getServingService(service), slot: slot ?? listSlots(view, service)[0] ?? 1 };
   const preferredNodeId = requested ?? (replica && findLastNode(view, replica));
   const nodeId =
     preferredNodeId !== undefined && supportsBackups(manager, preferredNodeId)

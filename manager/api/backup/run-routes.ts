@@ -113,7 +113,7 @@ function readRequest(call: Call): unknown {
 }
 
 function selectSlot(view: View, service: Service, requested: number | undefined): number {
-  const { spec } = service;
+  const { spec } = getServingService(service);
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
     throw createPreconditionError(
       `service ${spec.Name} must be a replicated service with named local volumes, and volume affinity must be enabled`,

@@ -13,6 +13,7 @@ import {
 } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
 import { isNodeLost } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
@@ -39,7 +40,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const services = listVisibleServices(view).sort((left, right) => left.spec.Name.localeCompare(right.spec.Name));
   const serviceStatuses = services.flatMap((service) => {
     const { Name, Labels } = service.spec;
-    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(service.spec)];
+    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(getServingService(service).spec)];
     if (target === undefined) return [];
     return buildResponse<BackupStatus>({
       Service: Name,

@@ -1,6 +1,6 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { getReportedUpdateState } from "../../../model/release/hold.ts";
+import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "../backend.ts";
 import { getHostname } from "../rows.ts";
@@ -152,7 +152,8 @@ function getNodeAttributes(node: Rows["node"]): Record<string, string> {
   return { availability: node.spec.Availability, role: node.spec.Role, state: node.status.state };
 }
 
-function getServiceAttributes({ spec, updateStatus }: Rows["service"]): Record<string, string> {
+function getServiceAttributes(service: Rows["service"]): Record<string, string> {
+  const { spec, updateStatus } = getRequestedService(service);
   const replicas = spec.Mode.Replicated?.Replicas;
   return {
     image: spec.TaskTemplate.ContainerSpec.Image,

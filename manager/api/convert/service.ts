@@ -1,7 +1,7 @@
 import type * as answer from "../../../model/api/responses.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
-import { getReportedUpdateState } from "../../../model/release/hold.ts";
+import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getMode, type Mode } from "../../../model/service/service.ts";
@@ -29,13 +29,13 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     return options.insertDefaults ? withDefaults(formattedSpec) : formattedSpec;
   };
   const { endpoint } = service;
-  const previous = options.wasLastUpdateNoOp ? service.spec : service.previousSpec;
+  const previous = options.wasLastUpdateNoOp ? getRequestedService(service).spec : service.previousSpec;
   return buildResponse<answer.Service>({
     ...convertMeta(service.id, service.meta),
-    Spec: formatSpec(service.spec),
+    Spec: formatSpec(getRequestedService(service).spec),
     PreviousSpec: previous && formatSpec(previous),
     Endpoint: buildResponse<answer.Service["Endpoint"]>({
-      Spec: service.spec.EndpointSpec ?? {},
+      Spec: getRequestedService(service).spec.EndpointSpec ?? {},
       Ports: endpoint.ports.length === 0 ? undefined : endpoint.ports,
       VirtualIPs:
         endpoint.virtualIps.length === 0

@@ -6,7 +6,8 @@ import { getEngineImageName, isEngineImageName } from "../../../model/image/engi
 import { findTaskImage } from "../../../model/image/lookup.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
-import type { Service } from "../../../model/service/service.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
 import { belongsToOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
@@ -92,8 +93,10 @@ export class VisibleObjects {
   getVisibleImageNames(): ReadonlySet<string> {
     const rows = this.#rows();
     if (rows === undefined) return new Set();
-    const services = [...new VisibleView(this.caller, rows).services()];
-    const getNames = ({ spec: { TaskTemplate: spec, Labels: serviceLabels } }: Service): readonly string[] => {
+    const services = [...new VisibleView(this.caller, rows).services()].map(getRequestedService);
+    const getNames = ({
+      spec: { TaskTemplate: spec, Labels: serviceLabels },
+    }: ConfiguredService): readonly string[] => {
       const { Image } = spec.ContainerSpec;
       const stored = findTaskImage(rows, { spec, serviceLabels });
       // Ignore the internal names that images from the cluster's image store have on an engine. Otherwise a deployer

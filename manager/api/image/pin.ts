@@ -12,7 +12,7 @@ import {
   resolveStoredTag,
 } from "../../../model/image/lookup.ts";
 import { isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "../../authz/rbac/privileges.ts";
 
@@ -26,7 +26,7 @@ export interface PinnedSpec {
  * Pins the spec's image to its digest if the image is in the store. `view` is limited to the images that the caller may
  * see, so another stack's image behaves exactly like an image that does not exist.
  */
-export function pinStoredImage(view: View, spec: ServiceSpec, service: Service | undefined): PinnedSpec {
+export function pinStoredImage(view: View, spec: ServiceSpec, service: ConfiguredService | undefined): PinnedSpec {
   const [first] = view.images();
   const image = first && findRequestedImage(view, spec, service);
   if (image === undefined) return { spec };
@@ -50,7 +50,11 @@ export function pinStoredImage(view: View, spec: ServiceSpec, service: Service |
   return { spec: { ...spec, TaskTemplate }, storedImage: image.id };
 }
 
-function findRequestedImage(view: View, spec: ServiceSpec, service: Service | undefined): StoredImage | undefined {
+function findRequestedImage(
+  view: View,
+  spec: ServiceSpec,
+  service: ConfiguredService | undefined,
+): StoredImage | undefined {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;
   const stack = getStackName(spec.Labels);
   if (service === undefined) return resolveStoredImage(view, stack, reference);

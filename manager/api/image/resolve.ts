@@ -1,5 +1,6 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import { getAuthForImage, getRepository, withRegistryBoundAuth } from "../../../model/service/registry-auth.ts";
 import type { Placement } from "../../../model/service/spec.ts";
 import { isVisible } from "../../authz/rbac/visible-view.ts";
@@ -70,6 +71,7 @@ function findStoredCredentials(
   const repository = getRepository(image);
   const credentials = (rows === undefined ? [] : listVisibleServices(rows))
     .filter((service) => service.registryAuth !== undefined && isVisible(caller, "service", service))
+    .map(getRequestedService)
     .filter(({ id, spec }) => id === serviceId || getRepository(spec.TaskTemplate.ContainerSpec.Image) === repository)
     .sort(
       (left, right) =>

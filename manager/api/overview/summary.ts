@@ -25,7 +25,7 @@ import type { Network } from "../../../model/network/network.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { formatStatusMessage, getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
-import { getReportedUpdateState } from "../../../model/release/hold.ts";
+import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -139,7 +139,7 @@ function summarizeSecretOrConfig({ id, meta, spec }: Secret | Config): LiveSecre
 
 /** Returns undefined for services that are hidden from clients. */
 function summarizeService(service: Service): LiveService | undefined {
-  const { id, meta, spec, endpoint, updateStatus, removedAt, attachedTo, runs } = service;
+  const { id, meta, spec, endpoint, updateStatus, removedAt, attachedTo, runs } = getRequestedService(service);
   if (removedAt !== undefined || attachedTo !== undefined) return undefined;
   const { ContainerSpec } = spec.TaskTemplate;
   const mode = getMode(spec.Mode);

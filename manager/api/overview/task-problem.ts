@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { isReplica } from "../../../model/release/hold.ts";
+import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
@@ -124,7 +124,8 @@ function suggestCommand({ status, away }: Task): string {
  * Returns the last task of each replica slot that stays empty because the restart policy allows no more restarts. Tasks
  * that exited with code 0 are excluded.
  */
-function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
+function findExhaustedTasks(view: View, service: Service, tasks: readonly Task[]): readonly Task[] {
+  const { spec } = getServingService(service);
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
   if (Condition !== "none" && MaxAttempts === 0) return [];
   const isExpected = (task: Task): boolean => {

@@ -1,4 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { LogRecord, LogsRequest, ManagerBackend } from "../backend.ts";
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders } from "../convert/log.ts";
@@ -16,7 +17,7 @@ export function logRoutes(): readonly ClusterRoute[] {
 async function getServiceLogs(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const options = parseLogOptions(call.query);
   const service = findService(manager.view(), call.params["id"] ?? "");
-  const isTerminal = service.spec.TaskTemplate.ContainerSpec.TTY === true;
+  const isTerminal = getServingService(service).spec.TaskTemplate.ContainerSpec.TTY === true;
   return streamLogs(manager, call, {
     request: { ...options, target: { kind: "service", id: service.id } },
     isTerminal,

@@ -5,6 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { flag, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
@@ -117,7 +118,9 @@ function findUsedNetworks(view: View): Set<string> {
   const services = [...view.services()].filter(
     ({ id, removedAt }) => removedAt === undefined && !stoppedServiceIds.has(id),
   );
-  const requested = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
+  const requested = services
+    .flatMap(listActiveSpecs)
+    .flatMap((spec) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
   const taskAttachments = tasks
     .filter(({ serviceId }) => !stoppedServiceIds.has(serviceId))
     .flatMap((task) => task.attachments);

@@ -4,6 +4,7 @@ import type * as answer from "../../../model/api/responses.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -44,7 +45,7 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
 }
 
 function matches(service: Service, filters: Filters): boolean {
-  const { spec } = service;
+  const { spec } = getRequestedService(service);
   return (
     matchesAny(filters, "id", (value) => service.id.startsWith(value)) &&
     matchesAny(filters, "name", (value) => spec.Name.startsWith(value)) &&
@@ -90,7 +91,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
-  const service = findService(manager.view(), call.params["id"] ?? "");
+  const service = getRequestedService(findService(manager.view(), call.params["id"] ?? ""));
   const { id, meta, spec: before, updateStatus } = service;
   const updateResult = await manager.submit(
     {
@@ -112,7 +113,11 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
     call.signal,
   );
   const now = manager.view().service(id);
-  const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updateResult);
+  const { warnings } = withSpecWarnings(
+    manager,
+    now === undefined ? spec : getRequestedService(now).spec,
+    updateResult,
+  );
   // The update is a no-op if the version or the spec is unchanged. The spec must be checked too, because rerunning a
   // job creates a new version with the same spec.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))

@@ -12,6 +12,7 @@ import {
   readDocument,
   text,
 } from "../../../model/parse/schema.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { AttachedPort, AttachmentRequest, ManagerBackend } from "../backend.ts";
@@ -64,7 +65,8 @@ async function updateAttachment(
   await manager.submit(command, signal);
   const view = manager.view();
   const [task] = view.tasksOfService(id);
-  const assignedNetworks = view.service(id)?.spec.TaskTemplate.Networks ?? [];
+  const service = view.service(id);
+  const assignedNetworks = (service && getServingService(service).spec.TaskTemplate.Networks) ?? [];
   const unassignedNetwork = networks.find(
     ({ Target }) => !assignedNetworks.some((candidate) => candidate.Target === Target),
   );

@@ -11,9 +11,10 @@ import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { ServiceOutage } from "../../../model/node/outage.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../backend.ts";
@@ -54,7 +55,7 @@ export class FakeManager implements ManagerBackend {
   /** Called for each submitted command. Returns the command's result, or throws. */
   nextResult: () => CommandResult = () => ({ id: "idofwhatwasmade0000000000", warnings: [] });
   #onFollowerDisconnect: () => void = () => undefined;
-  readonly #noOpSpecs = new WeakSet<ServiceSpec>();
+  readonly #noOpSpecs = new WeakSet<SharedSpec>();
   readonly #watchers = new Set<(change: CommittedChange) => void>();
 
   put<Table extends TableName>(table: Table, row: Rows[Table]): void {
@@ -297,7 +298,7 @@ export const sample = {
     serviceLabels: service.spec.Labels,
     slot: 1,
     nodeId: asId("nodeonenodeonenodeonenode"),
-    spec: service.spec.TaskTemplate,
+    spec: getRequestedService(service).spec.TaskTemplate,
     specVersion: service.specVersion,
     desiredState: "running",
     status: { state: "running", timestamp: at, message: "started", containerId: "c0ffee", pid: 42 },

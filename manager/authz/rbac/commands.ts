@@ -14,7 +14,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
-import { getServingService } from "../../../model/release/hold.ts";
+import { getRequestedService, getServingService, listActiveSpecs } from "../../../model/release/hold.ts";
 import { releaseLabels } from "../../../model/release/release-command.ts";
 import { getRollbackTarget } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -42,7 +42,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
       authorizeSpec(caller, command, rows);
       break;
     case "moveService":
-      requireMovableVolumes(caller, requireService(rows, command.id).spec, rows);
+      for (const spec of listActiveSpecs(requireService(rows, command.id))) requireMovableVolumes(caller, spec, rows);
       break;
     case "forwardPort":
       requireService(rows, command.id);
@@ -69,7 +69,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "verifyBackup":
     case "restoreService":
     case "recoverService":
-      requireOwnData(caller, requireService(rows, command.id).spec, all);
+      for (const spec of listActiveSpecs(requireService(rows, command.id))) requireOwnData(caller, spec, all);
       break;
     case "cancelBackupRun": {
       const run = [...rows.visible.backupRuns()].find(({ id }) => id === command.id);
@@ -127,10 +127,13 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: ClusterViews)
   else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
   if (movesVolumesOnDrain(spec) && (before === undefined || !movesVolumesOnDrain(before.spec)))
     requireMovableVolumes(caller, spec, rows);
-  authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
+  authorizeSpecContents(caller, spec, {
+    ...rows,
+    ...(before !== undefined && { before: getRequestedService(before).spec }),
+  });
   if (backupLabels.some((label) => spec.Labels[label] !== before?.spec.Labels[label]))
     requireOwnData(caller, spec, rows.all);
-  if (before !== undefined && setsLabel(before.spec, spec, backupCommandLabels))
+  if (before !== undefined && setsLabel(getRequestedService(before).spec, spec, backupCommandLabels))
     requireAccessToTasks(caller, before, spec, rows);
 }
 
@@ -406,9 +409,11 @@ function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
 /** Whether an admin has attached a service of another stack to the network. */
 function isUsedByOtherStack(networkId: string | undefined, { all, visible }: ClusterViews): boolean {
   return [...all.services()].some(
-    ({ id, spec }) =>
-      visible.service(id) === undefined &&
-      [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].some(({ Target }) => Target === networkId),
+    (service) =>
+      visible.service(service.id) === undefined &&
+      listActiveSpecs(service)
+        .flatMap((spec) => [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])])
+        .some(({ Target }) => Target === networkId),
   );
 }
 

@@ -1,6 +1,7 @@
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Revision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -30,7 +31,7 @@ export const redactService = memoize((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
     ...rest,
-    spec: redactSpec(service.spec),
+    spec: redactSpec(getRequestedService(service).spec),
     ...(previousSpec !== undefined && { previousSpec: redactSpec(previousSpec) }),
     ...(revisions !== undefined && { revisions: revisions.map(redactRevision) }),
   };

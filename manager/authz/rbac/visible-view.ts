@@ -13,6 +13,7 @@ import type { LayerUpload, StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -181,7 +182,8 @@ export class VisibleView implements View {
     if (LogDriver?.Options === undefined) return row;
     // If the service did not set this log driver, the task uses the swarm's default log driver. Only admins may see the
     // options of the default driver.
-    const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
+    const service = this.#all.service(row.serviceId);
+    const own = service && getRequestedService(service).spec.TaskTemplate.LogDriver;
     return isSame(LogDriver, own) ? row : withoutLogOptions(row);
   }
 

@@ -8,6 +8,7 @@ import { encryptionLabels } from "../../../model/network/encryption.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeSpec } from "../../../model/node/node.ts";
 import { imageCacheLabel } from "../../../model/registry/cache.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
 import { auditedBackupCommands, describeTargetChanges } from "../backup/audit.ts";
@@ -136,12 +137,12 @@ export function describeCommandChanges(
   switch (command.kind) {
     case "createService":
     case "updateService": {
-      const spec = (after as Rows["service"] | undefined)?.spec ?? withNetworkIds(command.spec, view);
-      return describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
+      const spec = (after as ConfiguredService | undefined)?.spec ?? withNetworkIds(command.spec, view);
+      return describeServiceChanges((before as ConfiguredService | undefined)?.spec, spec);
     }
     case "followTag": {
-      const spec = (after as Rows["service"] | undefined)?.spec;
-      return spec === undefined ? [] : describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
+      const spec = (after as ConfiguredService | undefined)?.spec;
+      return spec === undefined ? [] : describeServiceChanges((before as ConfiguredService | undefined)?.spec, spec);
     }
     case "rollBackService":
       return [`to revision ${command.revision}`];

@@ -4,6 +4,7 @@ import { type BackupSchedule, getRunSubject, getScheduleId } from "../../../mode
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type Cron, getNextRun } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { listSlots } from "../../backup/slots.ts";
@@ -44,7 +45,7 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
 
 function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
   const serviceSubjects = draft.find("service", "trait", "backedUp").flatMap((service): readonly ScheduleSubject[] => {
-    const policy = getBackupPolicy(service.spec);
+    const policy = getBackupPolicy(getServingService(service).spec);
     if (policy === undefined) return [];
     const { target, schedule: backup, verify } = policy;
     return [{ target, service, slots: listSlots(draft, service), backup, verify }];

@@ -4,6 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { containerLabel } from "../../../model/labels/attachment.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import { findPool, getReservedAddresses, resolveRequestedIpv6 } from "../../../overlay-net/ipam/network-address.ts";
 import { requireHostAddress } from "../../../overlay-net/ipam/subnet.ts";
@@ -26,7 +27,7 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   const before = command.id === undefined ? undefined : requireRow(draft, "service", command.id);
   if (before === undefined) requireAttachmentCapacity(draft, node.id);
   else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
-  const current = before?.spec.TaskTemplate.Networks ?? [];
+  const current = (before && getRequestedService(before).spec.TaskTemplate.Networks) ?? [];
   if (command.networks.length > limits.networksMax)
     throw invalid(`a container can be connected to at most ${limits.networksMax} networks`);
   // If the container is already on a network, keep the stored entry for that network. The node's copy of the entry may
@@ -41,7 +42,7 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   if (before !== undefined) {
     if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
       throw new SkeinError("FORBIDDEN", { reason: "the container is already connected to that network" });
-    const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
+    const TaskTemplate = { ...getRequestedService(before).spec.TaskTemplate, Networks: networks };
     // Checks the node here, because the scheduler does not re-evaluate a task that is already assigned.
     const [unmetNeed] = findUnmetRequirements(
       getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft),

@@ -7,6 +7,7 @@ import { lacksLocalNetworkSupport, localDrivers } from "../../../model/network/l
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
@@ -94,7 +95,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
 /**
  * Describes the standalone container that a hidden service represents. The container's name is its first network alias.
  */
-function describeContainer({ spec }: Service, id: NetworkId): string {
+function describeContainer(service: Service, id: NetworkId): string {
+  const { spec } = getServingService(service);
   const name = spec.TaskTemplate.Networks?.find(({ Target }) => Target === id)?.Aliases?.[0];
   return name === undefined ? "a container" : `container ${name}`;
 }

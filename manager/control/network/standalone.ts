@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import { isListening } from "../../../model/node/description.ts";
+import { getRequestedService, getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -25,7 +26,8 @@ export function observeStandalone(draft: Draft, before: Task, { isStopped: repor
   const [service, task] = [draft.service(before.serviceId), draft.task(before.id)];
   if (service === undefined || task === undefined || isTerminal(task)) return;
   // For a container attached by an older version, the ports are in the spec.
-  const bindings = service.standalone?.bindings ?? (service.spec.EndpointSpec?.Ports ?? []).map(toBinding);
+  const bindings =
+    service.standalone?.bindings ?? (getServingService(service).spec.EndpointSpec?.Ports ?? []).map(toBinding);
   const ports = isStopped ? [] : bindPorts(draft, task, bindings).flatMap((port) => port ?? []);
   const renamedService = withAliasReplaced(service, before.status.containerName, task.status.containerName);
   putPorts(
@@ -115,7 +117,7 @@ function toBinding({ Protocol, TargetPort, PublishedPort = 0 }: PortConfig): Por
  */
 function withAliasReplaced(service: Service, oldName: string | undefined, newName: string | undefined): Service {
   if (oldName === undefined || newName === undefined || oldName === newName) return service;
-  const { TaskTemplate } = service.spec;
+  const { TaskTemplate } = getRequestedService(service).spec;
   const Networks = (TaskTemplate.Networks ?? []).map((network) =>
     network.Aliases?.[0] === oldName ? { ...network, Aliases: network.Aliases.with(0, newName) } : network,
   );

@@ -1,5 +1,6 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/autoscale.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
@@ -14,7 +15,7 @@ export function autoscaleService(
   { id, from, replicas, reason }: Command & { kind: "autoscaleService" },
   { now }: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   const range = parseAutoscale(service.spec);
   const mode = getMode(service.spec.Mode);
   // Do nothing if a user changed the service after the autoscaler read it.

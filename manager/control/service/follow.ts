@@ -1,6 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import {
   blocksAutomaticUpdate,
   getFollowInterval,
@@ -20,7 +21,8 @@ import { updateService } from "./service.ts";
  */
 export function followTag(draft: Draft, command: Command & { kind: "followTag" }, context: Context): CommandResult {
   const { id, image, check, by } = command;
-  const service = draft.get("service", id);
+  const row = draft.get("service", id);
+  const service = row && getRequestedService(row);
   // Discard the result if a user changed the image or disabled automatic updates during the check.
   if (service?.spec.TaskTemplate.ContainerSpec.Image !== image || getFollowInterval(service) === undefined) return done;
   if (check.kind !== "moved") {
@@ -34,7 +36,7 @@ export function followTag(draft: Draft, command: Command & { kind: "followTag" }
   if (check.isStored) shareImage(draft, { spec, storedImage: check.digest }, context);
   const update = { id, version: service.meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
   const result = updateService(draft, { kind: "updateService", ...update, ...(by !== undefined && { by }) }, context);
-  const updated = requireRow(draft, "service", id);
+  const updated = getRequestedService(requireRow(draft, "service", id));
   const follow = {
     ...omit(updated.follow ?? {}, ["skipped", "failure"]),
     update: { at: context.now, from: image, to },

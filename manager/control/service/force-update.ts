@@ -1,5 +1,5 @@
 import { getMaximum } from "../../../base/collections.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 
@@ -10,7 +10,7 @@ import type { Draft } from "../../store/draft.ts";
  */
 export function withForcedRestart(
   draft: Pick<Draft, "tasksOfService">,
-  service: Service,
+  service: ConfiguredService,
   spec: ServiceSpec,
 ): ServiceSpec {
   const { ForceUpdate } = spec.TaskTemplate;

@@ -6,6 +6,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import { canaryLabels } from "../../../model/release/canary.ts";
 import {
   getAttemptKey,
+  getRequestedService,
   type HeldService,
   type HeldUpdateStatus,
   isCanaryPhase,
@@ -24,7 +25,7 @@ import {
   withUpdateStatus,
 } from "../../../model/release/transitions.ts";
 import { producesSameTasks } from "../../../model/service/canonical-spec.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -39,7 +40,11 @@ import { done, precondition, requireRow } from "../check.ts";
  * Returns the initial update status of a new service. If the service has a release command, its tasks wait until that
  * command has succeeded.
  */
-export function getInitialUpdateStatus(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
+export function getInitialUpdateStatus(
+  draft: Draft,
+  spec: ServiceSpec,
+  now: Instant,
+): Pick<ConfiguredService, "updateStatus"> {
   if (getServiceSettings(spec).release === undefined) return {};
   requireUpToDateManagers(draft, spec);
   return { updateStatus: startRelease(now) };
@@ -58,7 +63,12 @@ interface UpdateOptions {
  * Puts an update on hold if it must first run a release command or canary tasks. `updated` is the service that would be
  * stored for an ordinary update.
  */
-export function holdUpdate(draft: Draft, before: Service, updated: Service, options: UpdateOptions): Service {
+export function holdUpdate(
+  draft: Draft,
+  before: ConfiguredService,
+  updated: ConfiguredService,
+  options: UpdateOptions,
+): ConfiguredService {
   const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
   const status = isHeld(before) ? continueHold(draft, before, next, options) : startHold(next, options.now);
   if (status === undefined) return next;
@@ -66,7 +76,7 @@ export function holdUpdate(draft: Draft, before: Service, updated: Service, opti
   return withUpdateStatus(next, status);
 }
 
-function startHold(service: Service, now: Instant): HeldUpdateStatus | undefined {
+function startHold(service: ConfiguredService, now: Instant): HeldUpdateStatus | undefined {
   const { spec, previousSpec } = service;
   const { release, canary } = getServiceSettings(spec);
   if (release === undefined && canary === undefined) return undefined;
@@ -79,7 +89,7 @@ function startHold(service: Service, now: Instant): HeldUpdateStatus | undefined
  * Handles a new update that replaces an update on hold. `previousSpec` stays set to the spec that the replicas are
  * running. The spec of the replaced update never ran on the replicas, so restarts and rollbacks must not use it.
  */
-function keepServingSpec(before: HeldService, updated: Service): Service {
+function keepServingSpec(before: HeldService, updated: ConfiguredService): ConfiguredService {
   const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
   const rest = omit(updated, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
   if (previousSpec === undefined || previousSpecVersion === undefined) return rest;
@@ -96,7 +106,7 @@ function keepServingSpec(before: HeldService, updated: Service): Service {
 function continueHold(
   draft: Draft,
   before: HeldService,
-  next: Service,
+  next: ConfiguredService,
   options: UpdateOptions,
 ): HeldUpdateStatus | undefined {
   const { now } = options;
@@ -166,7 +176,7 @@ function requireUpToDateManagers(draft: Draft, spec: ServiceSpec): void {
  * spec is not saved as `previousSpec`. Otherwise a second rollback would deploy the aborted spec without running its
  * release command or canary tasks.
  */
-export function finalizeManualRollback(before: Service, rolledBack: Service): Service {
+export function finalizeManualRollback(before: ConfiguredService, rolledBack: ConfiguredService): ConfiguredService {
   const next = rolledBack.specVersion === before.specVersion ? rolledBack : omit(rolledBack, ["automaticRollback"]);
   if (!isHeld(before)) return next;
   return omit(next, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
@@ -177,7 +187,7 @@ export function finalizeManualRollback(before: Service, rolledBack: Service): Se
  * command may already have run after the backup was taken.
  */
 export function failUnfinishedReleases(draft: Draft): void {
-  for (const service of [...draft.services()].filter(isHeld)) {
+  for (const service of [...draft.services()].map(getRequestedService).filter(isHeld)) {
     const { spec, updateStatus } = service;
     const { hold } = updateStatus;
     const hasSucceeded =
@@ -193,7 +203,7 @@ export function failUnfinishedReleases(draft: Draft): void {
 
 /** Promotes an update that is on hold, so that the replicas are updated. */
 export function promoteService(draft: Draft, command: Command & { kind: "promoteService" }): CommandResult {
-  const service = requireRow(draft, "service", command.id);
+  const service = getRequestedService(requireRow(draft, "service", command.id));
   if (command.attempt !== undefined && !isCurrentAttempt(service, command.attempt, ["canary_observing"])) return done;
   const { Name } = service.spec;
   if (!isHeld(service)) throw precondition(`service ${Name} has no update that is waiting for promotion`);
@@ -214,7 +224,7 @@ export function promoteService(draft: Draft, command: Command & { kind: "promote
 
 /** Marks a canary update as failed because its error rate is too high. */
 export function failCanary(draft: Draft, { id, attempt, reason }: Command & { kind: "failCanary" }): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   if (isCurrentAttempt(service, attempt, ["canary_starting", "canary_observing", "canary_ready"]))
     draft.put("service", withUpdateStatus(service, failCanaries(service, reason)));
   return done;
@@ -224,7 +234,7 @@ export function failCanary(draft: Draft, { id, attempt, reason }: Command & { ki
  * Whether the leader's measurements belong to the service's current canary attempt, rather than to an earlier attempt.
  */
 function isCurrentAttempt(
-  service: Service,
+  service: ConfiguredService,
   attempt: string,
   phases: readonly HeldUpdateStatus["hold"]["phase"][],
 ): service is HeldService {

@@ -2,12 +2,12 @@ import type { Instant } from "../../../base/clock.ts";
 import { getNextRun, parseSchedule, type Schedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { appendRun, endActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 
-type JobFields = Pick<Service, "jobIteration" | "jobLastExecution" | "runs">;
+type JobFields = Pick<ConfiguredService, "jobIteration" | "jobLastExecution" | "runs">;
 
-export function isJob(spec: ServiceSpec): boolean {
+export function isJob(spec: SharedSpec): boolean {
   return spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
 }
 
@@ -23,7 +23,7 @@ export function getNewJobFields(spec: ServiceSpec, now: Instant): JobFields {
  * Returns the job fields after an update. An update reruns an unscheduled job. It reruns a scheduled job only if the
  * update is forced.
  */
-export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
+export function getUpdatedJobFields(before: ConfiguredService, spec: ServiceSpec, now: Instant): JobFields {
   if (!isJob(spec)) return {};
   const isForced = before.spec.TaskTemplate.ForceUpdate !== spec.TaskTemplate.ForceUpdate;
   const iteration = (before.jobIteration ?? 0) + 1;
@@ -45,7 +45,7 @@ export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Ins
  * Returns the job fields for rerunning a job after a no-op update. Returns undefined if the service is not a job, is
  * stopped, or has a schedule.
  */
-export function getRerunJobFields(service: Service, now: Instant): JobFields | undefined {
+export function getRerunJobFields(service: ConfiguredService, now: Instant): JobFields | undefined {
   const { spec } = service;
   if (!isJob(spec) || isStopped(spec) || parseSchedule(spec.Labels) !== undefined) return undefined;
   return getUpdatedJobFields(service, spec, now);
@@ -55,13 +55,17 @@ export function getRerunJobFields(service: Service, now: Instant): JobFields | u
  * Returns the job fields after a rollback. A rollback reruns an unscheduled job. A scheduled job waits for its next
  * run.
  */
-export function getRolledBackJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
+export function getRolledBackJobFields(before: ConfiguredService, spec: ServiceSpec, now: Instant): JobFields {
   const { ForceUpdate } = before.spec.TaskTemplate;
   return getUpdatedJobFields(before, { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } }, now);
 }
 
 /** Returns the job fields after a stopped job is started again. Missed runs are skipped. */
-export function getResumedJobFields(before: Service, spec: ServiceSpec, now: Instant): Pick<JobFields, "runs"> {
+export function getResumedJobFields(
+  before: ConfiguredService,
+  spec: ServiceSpec,
+  now: Instant,
+): Pick<JobFields, "runs"> {
   const schedule = parseSchedule(spec.Labels);
   if (before.runs === undefined || schedule === undefined) return {};
   return { runs: reschedule(before, { schedule, isResumed: !isStopped(spec) }, now) };
@@ -72,7 +76,7 @@ export function getResumedJobFields(before: Service, spec: ServiceSpec, now: Ins
  * under the old schedule is skipped.
  */
 function reschedule(
-  before: Service,
+  before: ConfiguredService,
   { schedule, isResumed }: { readonly schedule: Schedule; readonly isResumed: boolean },
   now: Instant,
 ): JobRuns {
@@ -93,7 +97,7 @@ function getNextDueTime(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> 
 /**
  * Creates a history entry for a job's last run when the job first gets a schedule. That run may still be in progress.
  */
-function createInitialHistory({ jobIteration, jobLastExecution }: Service): JobRuns["history"] {
+function createInitialHistory({ jobIteration, jobLastExecution }: ConfiguredService): JobRuns["history"] {
   if (jobIteration === undefined || jobLastExecution === undefined) return [];
   return [{ due: jobLastExecution, iteration: jobIteration, startedAt: jobLastExecution, outcome: "running" }];
 }

@@ -2,9 +2,10 @@ import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import { withRollbackAuth } from "../../../model/service/registry-auth.ts";
 import { getCurrentRevision, getRevisionsAfterRollback, listRevisions } from "../../../model/service/revision.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
@@ -21,7 +22,7 @@ export function rollBackTo(
   context: Context,
 ): CommandResult {
   const { now } = context;
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   const { number, spec, specVersion } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
   const target = service.revisions?.find((candidate) => candidate.number === revision);
@@ -38,7 +39,7 @@ export function rollBackTo(
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkRoutes(draft, to.spec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
-  const rolledBack: Service = {
+  const rolledBack: ConfiguredService = {
     ...rest,
     ...getRevisionsAfterRollback(service, to, { now, by }),
     previousSpec: spec,
@@ -52,7 +53,7 @@ export function rollBackTo(
 
 /** Stops reporting an automatic rollback as a problem. The failed revision stays marked in the history. */
 export function dismissRollback(draft: Draft, { id }: Command & { kind: "dismissRollback" }): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   if (getAutomaticRollback(service) === undefined)
     throw precondition(`service ${service.spec.Name} has no automatic rollback to dismiss`);
   draft.put("service", omit(service, ["automaticRollback"]));

@@ -9,7 +9,7 @@ import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHostOrNoneNetwork, lacksLocalNetworkSupport } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
+import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
 import { isSameSpec, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import {
   bindAuthToRegistry,
@@ -25,7 +25,7 @@ import {
   type RevisionOrigin,
 } from "../../../model/service/revision.ts";
 import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
-import { getMode, type Service } from "../../../model/service/service.ts";
+import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
@@ -62,7 +62,7 @@ export function createService(
     const composeSpec = asComposeSpec(draft, existing, command.spec);
     if (composeSpec === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
     const replacement = { ...command, spec: composeSpec, registryAuthFrom: "spec" } as const;
-    const { warnings } = overwriteConcurrentChange(draft, existing, replacement, context);
+    const { warnings } = overwriteConcurrentChange(draft, getRequestedService(existing), replacement, context);
     return { id: existing.id, warnings };
   }
   const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
@@ -92,7 +92,7 @@ export function updateService(
   command: Command & { kind: "updateService" },
   context: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", command.id);
+  const service = getRequestedService(requireRow(draft, "service", command.id));
   const composeSpec = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
   if (composeSpec === undefined) requireCurrentVersion(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, context, command.by);
@@ -100,7 +100,7 @@ export function updateService(
     return overwriteConcurrentChange(draft, service, { ...command, spec: composeSpec }, context);
   const shouldRerunJob = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
   const result = replaceSpec(draft, service, command, context);
-  const updated = requireRow(draft, "service", service.id);
+  const updated = getRequestedService(requireRow(draft, "service", service.id));
   const run = shouldRerunJob && updated.spec === service.spec ? getRerunJobFields(updated, context.now) : undefined;
   if (run !== undefined) draft.put("service", { ...updated, ...run });
   return result;
@@ -110,7 +110,7 @@ export function updateService(
  * Whether a concurrent deploy may have started the job after the caller read the service. That run must not be
  * interrupted.
  */
-function hasUnseenRun(draft: Draft, service: Service, version: number): boolean {
+function hasUnseenRun(draft: Draft, service: ConfiguredService, version: number): boolean {
   if (draft.before("service", service.id)?.jobIteration !== service.jobIteration) return true;
   return version < service.meta.version && [...draft.tasksOfService(service.id)].some((task) => !isTerminal(task));
 }
@@ -121,7 +121,7 @@ function hasUnseenRun(draft: Draft, service: Service, version: number): boolean 
  */
 function overwriteConcurrentChange(
   draft: Draft,
-  service: Service,
+  service: ConfiguredService,
   command: ReplaceSpecCommand,
   context: Context,
 ): CommandResult {
@@ -137,7 +137,12 @@ type ReplaceSpecCommand = Pick<
   "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by" | "retriesHold"
 >;
 
-function replaceSpec(draft: Draft, stored: Service, command: ReplaceSpecCommand, context: Context): CommandResult {
+function replaceSpec(
+  draft: Draft,
+  stored: ConfiguredService,
+  command: ReplaceSpecCommand,
+  context: Context,
+): CommandResult {
   const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
@@ -163,7 +168,7 @@ function replaceSpec(draft: Draft, stored: Service, command: ReplaceSpecCommand,
   // If the update does not replace any task (for example, if it only scales the service), keep reporting the automatic
   // rollback. The failed release has not been deployed again.
   const rest = keepsTasks ? kept : omit(kept, ["automaticRollback"]);
-  const updated: Service = {
+  const updated: ConfiguredService = {
     ...rest,
     ...getRevisionsAfterUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
     ...scale,
@@ -203,12 +208,12 @@ export function removeService(
   command: Command & { kind: "removeService" },
   { now }: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", command.id);
+  const service = getRequestedService(requireRow(draft, "service", command.id));
   draft.put("service", { ...service, removedAt: now });
   return done;
 }
 
-function rollBack(draft: Draft, service: Service, context: Context, by: RevisionOrigin["by"]): CommandResult {
+function rollBack(draft: Draft, service: ConfiguredService, context: Context, by: RevisionOrigin["by"]): CommandResult {
   const { now } = context;
   const previous = getRollbackTarget(service);
   // Never roll back to a temporary spec from `skein takeover`. Such a spec would stop the service or pin it to some of
@@ -219,7 +224,7 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Revision
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const warnings = checkRoutes(draft, previousSpec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
-  const rolledBack: Service = {
+  const rolledBack: ConfiguredService = {
     ...rest,
     ...getRevisionsAfterRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
     previousSpec: service.spec,
@@ -236,12 +241,20 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Revision
  * Returns the update status at the start of a rollback. Jobs have no update status, because a job is rerun rather than
  * updated task by task.
  */
-export function getRollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
+export function getRollbackStatus(
+  { spec }: ConfiguredService,
+  message: string,
+  now: Instant,
+): Pick<ConfiguredService, "updateStatus"> {
   return isJob(spec) ? {} : { updateStatus: { state: "rollback_started", startedAt: now, message } };
 }
 
 /** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
-export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
+export function validateAndResolveSpec(
+  draft: Draft,
+  spec: ServiceSpec,
+  service: ConfiguredService | undefined,
+): ServiceSpec {
   validateSchedulingSettings(spec, parseConstraints);
   rejectUnknownTarget(draft, spec, service);
   const resolved = resolveSpec(draft, spec, service);
@@ -291,7 +304,7 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
  * Handles a no-op update. No new version or event is created, and the previous spec is kept for rollback. A paused
  * update is resumed, unless it is on hold for a release command or canary.
  */
-function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
+function applyNoOpUpdate(draft: Draft, service: ConfiguredService, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
   const isPaused = !isHeld(service) && (updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused");
   const kept = isPaused ? rest : service;
@@ -307,14 +320,14 @@ function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | 
  * Returns a spec version that no revision or remaining task uses. If the version were reused, an old task with that
  * version would be considered up to date.
  */
-function getNextSpecVersion(draft: Draft, service: Service): number {
+function getNextSpecVersion(draft: Draft, service: ConfiguredService): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
     (revision) => revision.specVersion,
   );
   return getMaximum([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 
-function selectRegistryAuth(service: Service, from: "spec" | "previous-spec"): string | undefined {
+function selectRegistryAuth(service: ConfiguredService, from: "spec" | "previous-spec"): string | undefined {
   return from === "spec" ? service.registryAuth : service.previousRegistryAuth;
 }
 

@@ -1,5 +1,6 @@
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -32,11 +33,8 @@ export function isSameStackObject(existing: NamedObject, requested: NamedObject)
  * may overwrite concurrent changes, because the file defines the whole service. The origin is detected from the network
  * references: a compose file uses network names, whereas a spec that was read from the API contains IDs.
  */
-export function asComposeSpec(
-  draft: Draft,
-  { spec: existing }: Service,
-  requested: ServiceSpec,
-): ServiceSpec | undefined {
+export function asComposeSpec(draft: Draft, service: Service, requested: ServiceSpec): ServiceSpec | undefined {
+  const existing = getRequestedService(service).spec;
   if (!isSameStackObject(existing, requested) || !isFromComposeFile(draft, requested)) return undefined;
   const { ForceUpdate } = requested.TaskTemplate;
   // Keep the higher ForceUpdate counter. A user may have requested a restart after the deploy read the service, and the

@@ -1,6 +1,6 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getStartedAt, isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
-import { isReplica } from "../../../model/release/hold.ts";
+import { getRequestedService, getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
@@ -16,7 +16,7 @@ export function stopService(
   { id, stopped }: Command & { kind: "stopService" },
   { now }: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   if (isStopped(service.spec) === stopped) return done;
   const spec = withStoppedLabel(service.spec, stopped);
   draft.put("service", {
@@ -33,7 +33,8 @@ export function stopService(
  * Records the slot numbers of a service that is being stopped, so that each task gets the same volume when the service
  * is started again. Only services with mounts need this.
  */
-function getStoppedSlots(draft: Draft, { id, spec }: Service): Pick<Service, "stoppedSlots"> {
+function getStoppedSlots(draft: Draft, service: Service): Pick<Service, "stoppedSlots"> {
+  const { id, spec } = getServingService(service);
   if (spec.Mode.Replicated === undefined || (spec.TaskTemplate.ContainerSpec.Mounts ?? []).length === 0) return {};
   const tasks = [...draft.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
   const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
@@ -46,7 +47,7 @@ export function restartService(
   { id }: Command & { kind: "restartService" },
   context: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getRequestedService(requireRow(draft, "service", id));
   const { spec, meta } = service;
   if (isStopped(spec)) throw precondition(`service ${spec.Name} is stopped: start it first`);
   const TaskTemplate = { ...spec.TaskTemplate, ForceUpdate: spec.TaskTemplate.ForceUpdate + 1 };

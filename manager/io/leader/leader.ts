@@ -15,6 +15,7 @@ import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -300,7 +301,9 @@ export class Leader implements ManagerBackend {
 
   moves(id: ServiceId): readonly Move[] {
     const service = this.view().service(id);
-    return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
+    return service === undefined
+      ? []
+      : previewMoves(this.view(), getServingService(service), this.#options.clock.now());
   }
 
   explain(service: Service, { ignoresVolumes = false }: ExplainOptions = {}): readonly NodePlacementResult[] {

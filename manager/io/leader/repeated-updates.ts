@@ -1,14 +1,13 @@
 import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import type { Service } from "../../../model/service/service.ts";
-import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Service, SharedSpec } from "../../../model/service/service.ts";
 
 /**
  * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as
  * `PreviousSpec`.
  */
 export class NoOpUpdateTracker {
-  readonly #specs = new Map<ServiceId, ServiceSpec>();
+  readonly #specs = new Map<ServiceId, SharedSpec>();
 
   record({ id, spec }: Service): void {
     this.#specs.delete(id);

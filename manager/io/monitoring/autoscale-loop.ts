@@ -7,6 +7,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseAutoscale } from "../../../model/labels/autoscale.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { createEngine } from "../../api/engine/engine.ts";
@@ -86,7 +87,7 @@ export class AutoscaleLoop {
     const scaler = this.#scalers.get(id) ?? new Autoscaler();
     this.#scalers.set(id, scaler);
     const load = { running: running.length, sampled: sampledTasks.length, cores };
-    const next = scaler.evaluate(service, load, this.#port.clock.now());
+    const next = scaler.evaluate(getServingService(service), load, this.#port.clock.now());
     const mode = getMode(service.spec.Mode);
     if (next === undefined || mode.kind !== "replicated") return;
     const { replicas: from } = mode;

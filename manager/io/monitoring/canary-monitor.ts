@@ -10,7 +10,13 @@ import { type AccessLogRequest, getEndTime } from "../../../model/http/node-stat
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
 import type { Canary } from "../../../model/release/canary.ts";
-import { getAttemptKey, type HeldService, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
+import {
+  getAttemptKey,
+  getRequestedService,
+  type HeldService,
+  isCanaryPhase,
+  isHeld,
+} from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { type CanaryObservation, evaluateCanary } from "../../plan/release/canary-decision.ts";
@@ -86,7 +92,10 @@ export class CanaryMonitor {
   }
 
   #listServices(): readonly HeldService[] {
-    return [...this.#port.view().services()].filter(isHeld).filter((service) => getMonitoredCanary(service));
+    return [...this.#port.view().services()]
+      .map(getRequestedService)
+      .filter(isHeld)
+      .filter((service) => getMonitoredCanary(service));
   }
 
   async #check(service: HeldService, signal: AbortSignal): Promise<void> {

@@ -7,6 +7,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import {
   automaticUpdateAuthor,
   blocksAutomaticUpdate,
@@ -83,7 +84,8 @@ export function followTags(port: FollowPort): void {
  * Returns a key that changes whenever the tag, the interval or the credentials change. A new key restarts the checks,
  * so that a user's fix takes effect without waiting for the backoff.
  */
-function getScheduleKey({ spec, registryAuth }: Service, intervalMs: number): string {
+function getScheduleKey(service: Service, intervalMs: number): string {
+  const { spec, registryAuth } = getRequestedService(service);
   return JSON.stringify([getTaggedName(spec.TaskTemplate.ContainerSpec.Image), intervalMs, registryAuth]);
 }
 
@@ -124,7 +126,7 @@ async function checkAndUpdate(port: FollowPort, service: Service, signal: AbortS
 
 async function submitCheck(port: FollowPort, service: Service, check: TagCheck, signal: AbortSignal): Promise<void> {
   if (check.kind !== "moved" && recordTagCheck(service, check, 0) === service.follow) return;
-  const command = { id: service.id, image: service.spec.TaskTemplate.ContainerSpec.Image, check };
+  const command = { id: service.id, image: getRequestedService(service).spec.TaskTemplate.ContainerSpec.Image, check };
   await port.submit(
     { kind: "followTag", ...command, ...(check.kind === "moved" && { by: automaticUpdateAuthor }) },
     signal,

@@ -10,6 +10,7 @@ import {
 } from "../../../model/image/lookup.ts";
 import { getTaggedName, parseRegistryReference } from "../../../model/registry/reference.ts";
 import { listRegistryOrigins, type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import { isNewDigest, type TagCheck } from "../../../model/service/follow.ts";
 import { getAuthForImage, withRegistryBoundAuth } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -34,7 +35,7 @@ export async function checkTag(engine: Engine, view: View, service: Service, sig
  * Throws FORBIDDEN if the user who pushed the new image lacks a privilege that the service has.
  */
 export function checkStoredTag(view: View, service: Service): TagCheck | undefined {
-  const { spec } = service;
+  const { spec } = getRequestedService(service);
   const stack = getStackName(spec.Labels);
   const current = findTaskImage(view, { spec: spec.TaskTemplate, serviceLabels: spec.Labels });
   const owner = current && getImageOwner(current, stack);
@@ -60,8 +61,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
  * reach the registry directly.
  */
 export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
-  const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);
-  const { registryAuth } = withRegistryBoundAuth(service);
+  const image = getTaggedName(getRequestedService(service).spec.TaskTemplate.ContainerSpec.Image);
+  const { registryAuth } = withRegistryBoundAuth(getRequestedService(service));
   const auth = registryAuth && getAuthForImage(registryAuth, image);
   const digest = await withTimeout(timeoutMs.head, signal, (limited) => sendHeadRequest(engine, image, auth, limited));
   if (digest !== undefined && !isNewDigest(service, digest)) return { kind: "known", digest };

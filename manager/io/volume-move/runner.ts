@@ -8,6 +8,7 @@ import { times } from "../../../base/limit.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { getAuthForImage } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
@@ -125,7 +126,8 @@ export class MoveRunner {
   async #switchNodes(source: SourceReport): Promise<void> {
     const { from, to, slot } = this.#move;
     this.#requireEligibleTarget();
-    const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = this.#service.spec.TaskTemplate.ContainerSpec;
+    const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = getServingService(this.#service).spec.TaskTemplate
+      .ContainerSpec;
     await this.#advance({ kind: "stop" });
     await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, slot), {
       ms: StopGracePeriod / nanosPerMs + 2 * times.unkillableMs,
@@ -203,10 +205,10 @@ export class MoveRunner {
    */
   #buildTaskItem(): TaskItem {
     const [view, service] = [this.#port.view(), this.#service];
-    const spec = getTaskSpec(service);
+    const spec = getTaskSpec(getServingService(service));
     const registryAuth = service.registryAuth && getAuthForImage(service.registryAuth, spec.ContainerSpec.Image);
     return withStoredImage(view, assertPresent(view.node(this.#move.to), "the target node of a volume move"), {
-      ...getNextTask(service, this.#move.slot),
+      ...getNextTask(getServingService(service), this.#move.slot),
       kind: "task",
       spec,
       desiredState: "ready",

@@ -2,6 +2,7 @@ import { addToCount } from "../../../base/collections.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
@@ -273,5 +274,7 @@ function freesVirtualIp(before: Service, after: Service | undefined): boolean {
 /** Whether the service's networks have changed. */
 function hasChangedNetworks(before: Service, after: Service | undefined): boolean {
   if (after === undefined || before.spec === after.spec) return false;
-  return JSON.stringify(getNetworks(before)) !== JSON.stringify(getNetworks(after));
+  return (
+    JSON.stringify(getNetworks(getRequestedService(before))) !== JSON.stringify(getNetworks(getRequestedService(after)))
+  );
 }

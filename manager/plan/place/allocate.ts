@@ -3,8 +3,8 @@ import type { NetworkId } from "../../../base/id.ts";
 import { parseSubnet } from "../../../base/ip/ipv4.ts";
 import { hasManagedAddresses } from "../../../model/network/local.ts";
 import type { Network } from "../../../model/network/network.ts";
-import { getServingService, isHeld } from "../../../model/release/hold.ts";
-import type { Service, VirtualIp } from "../../../model/service/service.ts";
+import { getRequestedService, getServingService, isHeld, isReplica } from "../../../model/release/hold.ts";
+import type { ConfiguredService, Service, VirtualIp } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
 import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../overlay-net/ipam/network-address.ts";
@@ -54,7 +54,7 @@ function allocateAttachments(
   const found: FreeAddress[] = [];
   // While an update waits for its release command or canary, old and new tasks have different specs, so use the task's
   // own networks.
-  const networks = isHeld(service) ? (task.spec.Networks ?? []) : getNetworks(service);
+  const networks = isHeld(service) ? (task.spec.Networks ?? []) : getNetworks(getServingService(service));
   for (const { Target, Aliases = [], DriverOpts, Address } of networks) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
@@ -88,7 +88,10 @@ function allocateAttachments(
  * have no free address. This function skips those networks, and adds any other full network to the cache.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, fullNetworks: Set<NetworkId>): Task {
-  const wait = findNetworkReuseWaitReason(draft, service);
+  const wait = findNetworkReuseWaitReason(
+    draft,
+    isReplica(task) ? getServingService(service) : getRequestedService(service),
+  );
   if (wait !== undefined)
     return task.status.error === wait ? task : { ...task, status: { ...task.status, error: wait } };
   const allocation = allocateAttachments(draft, service, task, fullNetworks);
@@ -105,7 +108,7 @@ export function withAttachments(draft: Draft, service: Service, task: Task, full
   return { ...task, attachments, status: { ...status, state: "pending", message: "pending task scheduling" } };
 }
 
-function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
+function allocatePorts(draft: Draft, service: ConfiguredService): readonly PortConfig[] {
   const before = service.endpoint.ports;
   const chosenPorts = new Set<string>();
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
@@ -136,7 +139,7 @@ function findFreePort(draft: Draft, protocol: string, chosenPorts: ReadonlySet<s
   }
 }
 
-function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[] {
+function allocateVirtualIps(draft: Draft, service: ConfiguredService): readonly VirtualIp[] {
   if (service.spec.EndpointSpec?.Mode === "dnsrr") return [];
   const desiredNetworkIds = new Set(getNetworks(service).map(({ Target }) => Target));
   return [...desiredNetworkIds].flatMap((target) => {

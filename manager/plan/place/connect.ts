@@ -1,4 +1,4 @@
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -9,7 +9,7 @@ import { withAttachments } from "./allocate.ts";
  * Updates the attachments of a running task to match the networks of its service. Existing addresses are kept. If a new
  * network is full, the service's networks are reset to the task's current networks.
  */
-export function connect(draft: Draft, service: Service, task: Task): void {
+export function connect(draft: Draft, service: ConfiguredService, task: Task): void {
   const Networks = getNetworks(service);
   const keptAttachments = task.attachments.filter(({ networkId }) =>
     Networks.some(({ Target }) => Target === networkId),
@@ -26,6 +26,6 @@ export function connect(draft: Draft, service: Service, task: Task): void {
     draft.put("task", { ...task, spec: { ...task.spec, Networks }, attachments: [...keptAttachments, ...attachments] });
 }
 
-function withNetworks(service: Service, Networks: readonly NetworkAttachmentConfig[]): Service {
+function withNetworks(service: ConfiguredService, Networks: readonly NetworkAttachmentConfig[]): ConfiguredService {
   return { ...service, spec: { ...service.spec, TaskTemplate: { ...service.spec.TaskTemplate, Networks } } };
 }

@@ -2,7 +2,7 @@ import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
 import { getIpv4Pools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks } from "../../store/index.ts";
@@ -19,7 +19,7 @@ import { getNetworks } from "../../store/index.ts";
  * Returns the reason why the service's new tasks must wait for a removed network. Returns undefined if they do not have
  * to wait.
  */
-export function findNetworkReuseWaitReason(draft: Draft, service: Service): string | undefined {
+export function findNetworkReuseWaitReason(draft: Draft, service: ConfiguredService): string | undefined {
   if (getNetworks(service).length === 0) return undefined;
   for (const removed of draft.find("network", "removed", "yes")) {
     for (const { Target } of getNetworks(service)) {

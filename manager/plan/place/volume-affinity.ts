@@ -2,11 +2,10 @@ import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import { hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getServingService } from "../../../model/release/hold.ts";
+import { getServingService, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
@@ -50,8 +49,8 @@ export class SlotVolumeLocator {
    * later.
    */
   of(slot: number): NodeId | undefined {
-    const { spec, specVersion } = this.#service;
-    if (!getServiceSettings(spec).keepsVolumes) return undefined;
+    const { spec, specVersion } = getServingService(this.#service);
+    if (!keepsVolumes(spec)) return undefined;
     const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
     return location.kind === "node" ? location.nodeId : undefined;
   }
@@ -92,8 +91,8 @@ export function relocateWaitingTasks(
   tasks: readonly Task[],
   { budget, clusterIndex }: PlanContext,
 ): number | undefined {
-  const keepsVolumes = [service, getServingService(service)].some(({ spec }) => getServiceSettings(spec).keepsVolumes);
-  if (service.removedAt !== undefined || !keepsVolumes) return 0;
+  const hasData = listActiveSpecs(service).some(keepsVolumes);
+  if (service.removedAt !== undefined || !hasData) return 0;
   const volumeLocator = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {
@@ -142,7 +141,7 @@ export function isWaitingForVolumeNode(task: Task, service: Service, view: View)
 
 /** Whether the task's successor has to run on the same node. */
 export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
-  return getServiceSettings(service.spec).keepsVolumes && hasNodeVolumes(spec);
+  return keepsVolumes(getServingService(service).spec) && hasNodeVolumes(spec);
 }
 
 /** Builds the user-facing reason why a task is waiting for its volume's node. */

@@ -1,6 +1,6 @@
 import { never } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";
 import type { ReconcileResult } from "./action.ts";
@@ -10,7 +10,10 @@ import type { ReconcileResult } from "./action.ts";
  * only task stays on the container's node. The service is removed when the node reports that the container is gone, or
  * when the node leaves the swarm.
  */
-export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): ReconcileResult | undefined {
+export function reconcileAttachment(
+  { id, attachedTo, spec }: ConfiguredService,
+  view: View,
+): ReconcileResult | undefined {
   if (attachedTo === undefined) return undefined;
   const tasks = [...view.tasksOfService(id)];
   const task = tasks.find(isLive);

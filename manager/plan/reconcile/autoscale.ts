@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { clamp } from "../../../model/labels/autoscale.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { getMode, type Service } from "../../../model/service/service.ts";
+import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 
 /** A service's running tasks and their CPU usage. */
@@ -38,7 +38,7 @@ export class Autoscaler {
   #recentRecommendations: { readonly at: Instant; readonly replicas: number }[] = [];
 
   /** Returns undefined if the replica count should not change. */
-  evaluate({ spec }: Pick<Service, "spec">, load: Load, now: Instant): ScalingDecision | undefined {
+  evaluate({ spec }: Pick<ConfiguredService, "spec">, load: Load, now: Instant): ScalingDecision | undefined {
     const settings = getServiceSettings(spec).autoscale;
     const mode = getMode(spec.Mode);
     if (settings === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;

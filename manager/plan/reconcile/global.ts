@@ -2,7 +2,7 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
@@ -72,7 +72,7 @@ export function acceptsNewTasks(node: Node | undefined): boolean {
  * Returns the eligible nodes, keyed by ID. A node is eligible if it is not drained and matches the service's
  * constraints and platform. Nodes that are down are included.
  */
-export function getEligibleNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
+export function getEligibleNodes(service: ConfiguredService, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
   const constraints = getConstraints(spec);
   const eligibleNodes = [...nodes]

@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import { filterSlotHolds, findSlotHold } from "../../../model/service/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Slot } from "../index/slot.ts";
 import { noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
@@ -36,7 +36,7 @@ export function isSuspended(slot: Slot): boolean {
  * Stops a slot's tasks while a backup or volume move needs them stopped, and restarts the slot afterwards. Returns
  * undefined for other slots.
  */
-export function reconcileHold(slot: Slot, service: Service): ReconcileResult | undefined {
+export function reconcileHold(slot: Slot, service: ConfiguredService): ReconcileResult | undefined {
   const newest = slot.tasks.at(-1);
   if (findSlotHold(service, slot.number) !== undefined) {
     if (newest === undefined || slot.wanted.length === 0) return noActions;

@@ -2,7 +2,7 @@ import { type Instant, never } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/network/encryption.ts";
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
@@ -15,7 +15,7 @@ import { isOutdated } from "./outdated.ts";
 
 /** The context for evaluating and repairing a slot. */
 export interface ReconcileContext {
-  readonly service: Service;
+  readonly service: ConfiguredService;
   readonly view: View;
   readonly now: Instant;
   readonly disruptionBudget: DisruptionBudget;

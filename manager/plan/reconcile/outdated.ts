@@ -1,6 +1,6 @@
 import type { View } from "../../../model/cluster/view.ts";
-import { isReplica } from "../../../model/release/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
+import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -13,7 +13,7 @@ import { getNetworks } from "../../store/index.ts";
  * is a change to placement rules that the task's node already satisfies. The second is the rollback of a forced
  * restart.
  */
-export function isOutdated(task: Task, service: Service, view: View): boolean {
+export function isOutdated(task: Task, service: ConfiguredService, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
   const desired = getTaskSpec(service);
   const differsOnlyInPlacement =
@@ -57,7 +57,7 @@ function toComparableSpec(spec: TaskSpec, desired: TaskSpec): unknown {
  * Returns the spec of the service's next task. This is the task template, plus any networks defined at the top level of
  * the service spec.
  */
-export function getTaskSpec(service: Service): TaskSpec {
+export function getTaskSpec(service: ConfiguredService): TaskSpec {
   const networks = getNetworks(service);
   const template = service.spec.TaskTemplate;
   return networks.length === 0 || networks === template.Networks ? template : { ...template, Networks: networks };
@@ -69,5 +69,5 @@ export function getTaskSpec(service: Service): TaskSpec {
  */
 export function isUpToDate(view: View, task: Task): boolean {
   const service = view.service(task.serviceId);
-  return service !== undefined && isReplica(task) && !isOutdated(task, service, view);
+  return service !== undefined && isReplica(task) && !isOutdated(task, getRequestedService(service), view);
 }

@@ -9,7 +9,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import { getRebalanceBlockedReason, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
 import { buildRequirements, type Group, getActiveFilters } from "../../../scheduler/place.ts";
@@ -31,7 +31,7 @@ interface RebalanceContext {
  * parallelism. The service stores only the fact that a rebalance is running. The remaining moves are recomputed every
  * time, so a rebalance survives a leader change.
  */
-export function reconcileRebalance(service: Service, context: RebalanceContext): ReconcileResult {
+export function reconcileRebalance(service: ConfiguredService, context: RebalanceContext): ReconcileResult {
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
@@ -56,13 +56,17 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
 }
 
 /** Returns the moves that a rebalance of the service would make now. */
-export function previewMoves(view: View, service: Service, now: Instant): readonly Move[] {
+export function previewMoves(view: View, service: ConfiguredService, now: Instant): readonly Move[] {
   if (getRebalanceBlockedReason(service) !== undefined) return [];
   const tasks = getPlacedTasks(view, service.id);
   return computeMoves(service, getStayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
-function continueRebalance(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
+function continueRebalance(
+  service: ConfiguredService,
+  status: RebalanceStatus,
+  context: RebalanceContext,
+): ReconcileResult {
   const { view, now } = context;
   const reason = getRebalanceBlockedReason(service);
   const stopRebalance = (cause: string, actions?: readonly Action[]): ReconcileResult =>
@@ -115,7 +119,7 @@ function isCreatedByRebalance(task: Task, { startedAt }: RebalanceStatus): boole
  * Whether a move must be abandoned, because the destination node has been down for too long and the original task is
  * still live.
  */
-function isAbandonedMove(task: Task, service: Service, { view, now }: RebalanceContext): boolean {
+function isAbandonedMove(task: Task, service: ConfiguredService, { view, now }: RebalanceContext): boolean {
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!isLive(task) || old === undefined || !isLive(old) || node === undefined) return false;
@@ -147,7 +151,7 @@ function getStayingTasks(tasks: readonly Task[]): readonly Task[] {
   return tasks.filter(({ id }) => !replacedIds.has(id));
 }
 
-function computeMoves(service: Service, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {
+function computeMoves(service: ConfiguredService, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {
   const { view, clusterIndex, now } = context;
   const { specVersion, id } = service;
   const failures = clusterIndex.serviceLoad(view, id).recentFailures(specVersion, now);
@@ -158,7 +162,7 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
  * Whether some node runs at least two more of the service's tasks than another node that could run them. A smaller
  * imbalance does not justify restarting tasks automatically.
  */
-function isUnbalanced(service: Service, context: RebalanceContext): boolean {
+function isUnbalanced(service: ConfiguredService, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const maxTasksPerNode = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
@@ -175,7 +179,7 @@ function isUnbalanced(service: Service, context: RebalanceContext): boolean {
   return false;
 }
 
-function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext): Group {
+function buildGroup(service: ConfiguredService, { view, clusterIndex }: RebalanceContext): Group {
   const group = {
     spec: getTaskSpec(service),
     specVersion: service.specVersion,

@@ -2,7 +2,7 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
@@ -81,7 +81,11 @@ export function reconcileReplicated(
  * Selects the numbers for new slots. Prefers the slots that the service had before it was stopped, and then the lowest
  * unused numbers.
  */
-function chooseVacantSlots(service: Service, count: number, isUsed: (slot: number) => boolean): readonly number[] {
+function chooseVacantSlots(
+  service: ConfiguredService,
+  count: number,
+  isUsed: (slot: number) => boolean,
+): readonly number[] {
   if (count <= 0) return [];
   const wanted = Math.min(count, limits.placementsPerCycleMax);
   const previous = new Set((service.stoppedSlots ?? []).filter((slot) => !isUsed(slot)).slice(0, wanted));
@@ -115,7 +119,7 @@ function isHealthy(evaluations: readonly TaskEvaluation[]): boolean {
  * Whether the slot's last task terminated and the restart policy forbids a replacement. The slot is then treated as
  * filled until the service is updated.
  */
-function hasExitedPermanently(slot: Slot, service: Service): boolean {
+function hasExitedPermanently(slot: Slot, service: ConfiguredService): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || shouldRestart(newest, slot.tasks)) return false;
   // A rollback must reach every slot, even if the failed spec's restart policy forbids restarts.

@@ -1,6 +1,6 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
@@ -82,11 +82,11 @@ function mustStop({ loss }: TaskEvaluation): boolean {
  * Marks a replacement task as a step of the running update or rollback if the replaced task had an older spec. The
  * update then monitors the replacement for failures.
  */
-export function markAsUpdateStep(start: StartAction, previous: Task, service: Service): StartAction {
+export function markAsUpdateStep(start: StartAction, previous: Task, service: ConfiguredService): StartAction {
   return isUpdating(service) && previous.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
 }
 
-export function isUpdating({ updateStatus }: Service): boolean {
+export function isUpdating({ updateStatus }: ConfiguredService): boolean {
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 

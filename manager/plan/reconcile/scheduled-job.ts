@@ -4,12 +4,12 @@ import type { View } from "../../../model/cluster/view.ts";
 import { type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { mergeResults, noActions, type ReconcileResult } from "./action.ts";
 import type { JobResult } from "./job.ts";
 
 interface ScheduleInput {
-  readonly service: Service;
+  readonly service: ConfiguredService;
   readonly view: Pick<View, "cluster">;
   readonly now: Instant;
 }
@@ -40,7 +40,7 @@ export function reconcileSchedule({ service, view, now }: ScheduleInput, job: ()
 
 /** Starts, queues or skips a run that is due. If several runs are due, only the latest may start. */
 function handleDueRun(
-  service: Service,
+  service: ConfiguredService,
   schedule: Schedule,
   { due: _, ...runs }: JobRuns,
   { first, now }: { readonly first: Instant; readonly now: Instant },
@@ -64,7 +64,7 @@ function handleDueRun(
   return updateRuns({ ...updatedRuns, history: appendRun(history, { due: last, outcome: "skipped" }) });
 }
 
-function startRun(service: Service, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {
+function startRun(service: ConfiguredService, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {
   const iteration = (service.jobIteration ?? 0) + 1;
   const history = appendRun(runs.history, { due, iteration, startedAt: now, outcome: "running" });
   return { actions: [{ kind: "runs", runs: { ...runs, history }, iteration }], wakeAt: never };

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getReplacementTime, mayBeRunning } from "./down-node.ts";
 
@@ -14,12 +14,12 @@ import { getReplacementTime, mayBeRunning } from "./down-node.ts";
  */
 
 interface ServiceContext {
-  readonly service: Service;
+  readonly service: ConfiguredService;
   readonly view: View;
 }
 
 /** Whether the service's new tasks wait for all stopping tasks in their slot. */
-export function waitsForAllTasks({ spec, updateStatus }: Service): boolean {
+export function waitsForAllTasks({ spec, updateStatus }: ConfiguredService): boolean {
   const isRollback = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
   return getUpdateOrder(spec, isRollback ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
 }

@@ -4,7 +4,7 @@ import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
-import type { Service, UpdateStatus } from "../../../model/service/service.ts";
+import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
 import {
@@ -31,7 +31,7 @@ import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
 
 export interface UpdateInput {
-  readonly service: Service;
+  readonly service: ConfiguredService;
   /** All of the service's replica slots, except for slots that are being removed by scaling down. */
   readonly slots: readonly Slot[];
   /** The slots that need no other action. */
@@ -213,7 +213,7 @@ function buildSuccessor({ number, nodeId }: Slot): StartAction {
 function getRetry(
   slot: Slot,
   keep: Task,
-  service: Service,
+  service: ConfiguredService,
 ): { readonly retryAt: Instant; readonly restart?: TaskRestart } {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
@@ -286,7 +286,7 @@ function findFailure(
 }
 
 /** Returns the tasks that this update created in a slot, oldest first. */
-function getTasksCreatedByUpdate(slot: Slot, service: Service, since: Instant): readonly Task[] {
+function getTasksCreatedByUpdate(slot: Slot, service: ConfiguredService, since: Instant): readonly Task[] {
   return slot.tasks.filter(
     (task) => task.byUpdate === true && task.specVersion === service.specVersion && task.meta.createdAt >= since,
   );
@@ -298,7 +298,7 @@ function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }
 
-function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, task: Task): Action {
+function handleFailure(service: ConfiguredService, status: UpdateStatus, config: UpdateConfig, task: Task): Action {
   const cause = `due to failure or early termination of task ${task.id}`;
   const wantsRollback = config.FailureAction === "rollback";
   const isRollingBack = status.state === "rollback_started";
@@ -350,7 +350,7 @@ function getRollbackReason({ message }: UpdateStatus): string {
 
 export const rolledBack = "update rolled back";
 
-function getUpdateConfig(service: Service, status: UpdateStatus | undefined): UpdateConfig {
+function getUpdateConfig(service: ConfiguredService, status: UpdateStatus | undefined): UpdateConfig {
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
   const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
   return { ...config, Order: getUpdateOrder(service.spec, config) };

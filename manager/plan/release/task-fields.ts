@@ -1,5 +1,5 @@
 import { buildReleaseTaskSpec } from "../../../model/release/release-command.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { StartAction } from "../reconcile/action.ts";
@@ -8,7 +8,7 @@ import type { StartAction } from "../reconcile/action.ts";
  * Returns the fields that distinguish a new release task or canary task from an ordinary replica with the same spec.
  */
 export function getReleaseOrCanaryFields(
-  service: Service,
+  service: ConfiguredService,
   spec: TaskSpec,
   { release, canary }: StartAction,
 ): Partial<Task> {
@@ -28,7 +28,7 @@ export function getReleaseOrCanaryFields(
  * Returns the ports of a canary task, based on the new spec. The service's endpoint cannot be used directly, because
  * the endpoint still has the ports of the previous spec.
  */
-function getCanaryPorts({ spec, endpoint }: Service): readonly PortConfig[] {
+function getCanaryPorts({ spec, endpoint }: ConfiguredService): readonly PortConfig[] {
   return (spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
     if (port.PublishMode === "host" || (port.PublishedPort ?? 0) > 0) return [port];
     return endpoint.ports.filter(

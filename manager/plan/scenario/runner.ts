@@ -3,6 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import {
   compareStates,
@@ -317,7 +318,7 @@ export class ScenarioRunner {
   }
 
   #service(name: string) {
-    return assertPresent(this.world.state.serviceByName(name), `service ${name}`);
+    return getRequestedService(assertPresent(this.world.state.serviceByName(name), `service ${name}`));
   }
   #network(name: string) {
     return assertPresent(this.world.state.networkByName(name), `network ${name}`);

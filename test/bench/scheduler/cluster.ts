@@ -5,6 +5,7 @@ import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -130,7 +131,7 @@ function getTask(service: Service, slot: number): Task {
     serviceName: service.spec.Name,
     serviceLabels: service.spec.Labels,
     slot,
-    spec: service.spec.TaskTemplate,
+    spec: getRequestedService(service).spec.TaskTemplate,
     specVersion: 1,
     desiredState: "running",
     status: { state: "pending", timestamp: start, message: "pending task scheduling" },

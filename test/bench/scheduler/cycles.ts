@@ -5,7 +5,8 @@ import { asId } from "../../../base/id.ts";
 import type { Input } from "../../../manager/io/leader/planning-cycle.ts";
 import type { Store } from "../../../manager/io/store.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
-import type { Service } from "../../../model/service/service.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../model/task/task.ts";
 import { type ClusterLayout, createStore, nodeName } from "./cluster.ts";
 import { Leader, type Measurement } from "./leader.ts";
@@ -97,7 +98,7 @@ export class Bench {
   }
 
   async update(number: number): Promise<void> {
-    const service = this.#service(number);
+    const service = getRequestedService(this.#service(number));
     const { TaskTemplate } = service.spec;
     const Image = `${TaskTemplate.ContainerSpec.Image}+`;
     await this.#change(service, {
@@ -109,7 +110,7 @@ export class Bench {
   }
 
   async scale(number: number): Promise<void> {
-    const service = this.#service(number);
+    const service = getRequestedService(this.#service(number));
     await this.#change(service, {
       Mode: { Replicated: { Replicas: (service.spec.Mode.Replicated?.Replicas ?? 1) + 1 } },
     });
@@ -150,7 +151,7 @@ export class Bench {
     }
   }
 
-  async #change(service: Service, part: Partial<Service["spec"]>): Promise<void> {
+  async #change(service: ConfiguredService, part: Partial<ConfiguredService["spec"]>): Promise<void> {
     const spec = { ...service.spec, ...part };
     const { id, meta } = service;
     const command = {

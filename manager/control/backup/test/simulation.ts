@@ -6,6 +6,7 @@ import type { BackupJobItem } from "../../../../model/backup/job.ts";
 import type { BackupRun } from "../../../../model/backup/run.ts";
 import { findBackups, type StoredBackup } from "../../../../model/backup/stored-backup.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
+import { getRequestedService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../../model/task/task.ts";
 import { Assigner } from "../../../assign/assigner.ts";
@@ -85,7 +86,7 @@ export class Simulation {
   }
 
   update(...options: readonly string[]): void {
-    const { id, meta, spec } = this.service;
+    const { id, meta, spec } = getRequestedService(this.service);
     const update = { id, version: meta.version, spec: serviceSpec("db", options, spec) };
     this.run({ kind: "updateService", ...update, registryAuthFrom: "spec", rollback: false });
   }
