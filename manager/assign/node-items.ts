@@ -162,6 +162,7 @@ function buildTaskItem(task: Task, registryAuth: string | undefined): TaskItem {
     ports: task.ports,
     ...(task.genericResources === undefined ? {} : { genericResources: task.genericResources }),
     ...(task.volumeStoreId === undefined ? {} : { volumeStoreId: task.volumeStoreId }),
+    ...(task.expectedVolumes === undefined ? {} : { expectedVolumes: task.expectedVolumes }),
     ...(registryAuth === undefined ? {} : { registryAuth }),
   };
 }

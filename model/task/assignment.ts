@@ -83,6 +83,12 @@ export interface TaskItem {
   readonly genericResources?: readonly GenericResource[];
   /** See `Task.volumeStoreId`. */
   readonly volumeStoreId?: string;
+  /** See `Task.expectedVolumes`. */
+  readonly expectedVolumes?: readonly {
+    readonly name: string;
+    readonly hasData: boolean;
+    readonly decidedAt: number;
+  }[];
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
   /**

@@ -49,6 +49,13 @@ export interface Task {
    * directory, the worker rejects the task, because the task would start with empty volumes.
    */
   readonly volumeStoreId?: string;
+  /** The state of the task's volumes when the task was placed. The worker rejects the task if that state is outdated. */
+  readonly expectedVolumes?: readonly {
+    readonly name: string;
+    readonly hasData: boolean;
+    /** See `Volume.decidedAt`. */
+    readonly decidedAt: Instant;
+  }[];
   /**
    * Set if the volume data of the task's slot was moved after this task had stopped. The value is the node that
    * received the data.
