@@ -94,6 +94,8 @@ export interface RunRequest {
   readonly Slot?: number;
   /** A backup ID or a unique prefix. The default is the newest backup. */
   readonly Backup?: string;
+  /** The name of the service that made the backup, if that is another service. The service may have been removed. */
+  readonly From?: string;
   /** The default is the target in the service's labels. */
   readonly Target?: string;
   /** For `recover`: the node that receives the data. */

@@ -21,6 +21,8 @@ export type BackupCommand =
       readonly id: ServiceId;
       readonly target: string;
       readonly backups: readonly StoredBackup[];
+      /** The repository that contains the backups. The default is the service's repository. */
+      readonly repository?: string;
     }
   | ({ readonly kind: "restoreService" | "recoverService"; readonly id: ServiceId } & RestoreRequest)
   | { readonly kind: "cancelBackupRun"; readonly id: string }
@@ -46,6 +48,8 @@ export type TargetSettings = Omit<BackupTarget, "id" | "meta">;
 interface RestoreRequest {
   readonly target: string;
   readonly backup: StoredBackup;
+  /** The repository that contains the backup. The default is the service's repository. */
+  readonly repository?: string;
   readonly slot: number;
   /** The node to which the data is restored. */
   readonly nodeId: NodeId;

@@ -103,7 +103,14 @@ export interface RestoreJob {
    * Runs `sh -c command` in the temporary container, with the dump as its input. If there is no command, the dump is
    * read but not loaded.
    */
-  readonly dump?: { readonly snapshot: Snapshot; readonly command?: string };
+  readonly dump?: {
+    readonly snapshot: Snapshot;
+    readonly command?: string;
+    /** The volumes that the command loads the dump into. The job fails if it leaves one of them without files. */
+    readonly volumes?: readonly string[];
+  };
+  /** Set if an `install` job follows. The node then checks that it can install the data, before the task is stopped. */
+  readonly precedesInstall?: true;
   /**
    * After the restore, runs `sh -c checkCommand` in the temporary container. The job fails if the exit code is not 0.
    */

@@ -116,14 +116,17 @@ export function getOldestReplicaTime(
 
 export type RunSubject = Pick<BackupRun, "target" | "repository" | "service">;
 
-/** Returns the fields that identify what is backed up: the service, or the cluster state if `service` is undefined. */
-export function getRunSubject(target: string, service: Service | undefined): RunSubject {
+/**
+ * Returns the fields that identify what is backed up: the service, or the cluster state if `service` is undefined. Pass
+ * `repository` for a run that reads the backup of another service.
+ */
+export function getRunSubject(target: string, service: Service | undefined, repository?: string): RunSubject {
   if (service === undefined) return { target, repository: clusterRepositoryPath };
   const { Name: name, Labels } = service.spec;
   const stack = Labels[stackLabel];
   return {
     target,
-    repository: getRepositoryPath(name, stack),
+    repository: repository ?? getRepositoryPath(name, stack),
     service: { id: service.id, name, ...(stack !== undefined && { stack }) },
   };
 }

@@ -48,7 +48,7 @@ export function backUpService(
 
 export function verifyBackups(
   draft: Draft,
-  { id, target, backups }: BackupCommand & { kind: "verifyBackup" },
+  { id, target, backups, repository }: BackupCommand & { kind: "verifyBackup" },
   context: Context,
 ): CommandResult {
   const service = getServingService(requireRow(draft, "service", id));
@@ -56,7 +56,7 @@ export function verifyBackups(
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
     selectSlots(draft, service, backup.slot);
-    return { ...getRunSubject(target, service), kind: "verify", slot: backup.slot, backup };
+    return { ...getRunSubject(target, service, repository), kind: "verify", slot: backup.slot, backup };
   });
   return queueRuns(draft, runs, context);
 }
@@ -66,7 +66,7 @@ export function restoreService(
   command: BackupCommand & { kind: "restoreService" | "recoverService" },
   context: Context,
 ): CommandResult {
-  const { id, target, backup, slot, nodeId } = command;
+  const { id, target, backup, repository, slot, nodeId } = command;
   const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";
   requireTarget(draft, target);
@@ -83,7 +83,7 @@ export function restoreService(
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
   return {
-    ...queueRuns(draft, [{ ...getRunSubject(target, service), kind, slot, backup, nodeId }], context),
+    ...queueRuns(draft, [{ ...getRunSubject(target, service, repository), kind, slot, backup, nodeId }], context),
     warnings,
   };
 }

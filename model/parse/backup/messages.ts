@@ -145,7 +145,7 @@ function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy):
 }
 
 const runRequest = objectSchema<RunRequest>(
-  { Slot: count, Backup: settingField, Target: settingField, Node: settingField, DryRun: flag },
+  { Slot: count, Backup: settingField, From: settingField, Target: settingField, Node: settingField, DryRun: flag },
   { defaults: {} },
 );
 

@@ -53,8 +53,14 @@ export async function installVolumes(
   }
 }
 
+/** Finishes the renames of an interrupted job. */
+export async function resumeRenames(record: InstallRecord): Promise<void> {
+  await applySwaps(record);
+}
+
 /** Performs the planned directory renames, skipping any that have already been done. */
-export async function applySwaps({ swaps }: InstallRecord): Promise<void> {
+export async function applySwaps({ swaps }: InstallRecord, signal?: AbortSignal): Promise<void> {
+  signal?.throwIfAborted();
   for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
     if ((await readInode(current)) !== stagedInode) {
       if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer contains the restored data`);

@@ -19,7 +19,7 @@ import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
-import { applySwaps, installVolumes } from "./install-job.ts";
+import { applySwaps, installVolumes, resumeRenames } from "./install-job.ts";
 import { PauseLeases } from "./pause-leases.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
@@ -86,7 +86,7 @@ export class BackupRunner {
     try {
       await rm(this.#options.secretDirectory, { recursive: true, force: true });
       await this.#store.load();
-      for (const record of this.#store.installs.values()) await applySwaps(record);
+      for (const record of this.#store.installs.values()) await resumeRenames(record);
     } catch (error) {
       this.#options.log("error", "failed to resume backup jobs", { reason: getErrorMessage(error) });
     }
@@ -270,7 +270,7 @@ export class BackupRunner {
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
     for (const [id, record] of installs) {
       if (isNeeded(id)) continue;
-      await applySwaps(record); // If this call throws, the staging volumes are not removed.
+      await applySwaps(record, this.#options.signal); // If this call throws, the staging volumes are not removed.
       hasChanged = installs.delete(id);
     }
     for (const runId of staging.keys()) {

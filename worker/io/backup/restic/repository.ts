@@ -155,11 +155,28 @@ export class Repository {
     );
   }
 
+  /** Whether `restore` leaves holes in sparse files, which then need less disk space than their size. */
+  get keepsFilesSparse(): boolean {
+    return this.#options.restic.minorVersion >= 15;
+  }
+
+  /** Returns the size of a snapshot: as files (`restore-size`), or deduplicated and compressed (`raw-data`). */
+  async measure(id: string, mode: "restore-size" | "raw-data"): Promise<{ bytes: number; files: number }> {
+    const args = ["stats", "--json", "--no-lock", "--no-cache", `--mode=${mode}`, requireValidSnapshotId(id)];
+    const json = (await this.#run(args)).split("\n").find((line) => line.startsWith("{")) ?? "{}";
+    const stats = JSON.parse(json) as { readonly total_size?: number; readonly total_file_count?: number };
+    return { bytes: stats.total_size ?? 0, files: stats.total_file_count ?? 0 };
+  }
+
   /** Restores the snapshot's files into a volume's mount point. */
-  async restore(id: string, directory: VolumeDirectory, onProgress: ProgressCallback): Promise<void> {
-    const { restic, signal } = this.#options;
-    const sparseFlags = restic.minorVersion >= 15 ? ["--sparse"] : [];
-    await restic.run({
+  async restore(
+    id: string,
+    directory: VolumeDirectory,
+    onProgress: ProgressCallback,
+    signal = this.#options.signal,
+  ): Promise<void> {
+    const sparseFlags = this.keepsFilesSparse ? ["--sparse"] : [];
+    await this.#options.restic.run({
       args: ["restore", "--json", "--no-lock", ...sparseFlags, `--target=${directory}`, requireValidSnapshotId(id)],
       volume: directory,
       onMessage: ({ bytes_restored: bytes, total_bytes: total }) => bytes === undefined || onProgress(bytes, total),
