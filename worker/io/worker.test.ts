@@ -153,7 +153,7 @@ describe("when a task publishes a port", () => {
   beforeEach(async () => {
     harness.processes = join(harness.stateDir, "proc");
     // The PID that the in-memory engine assigns to its first container.
-    sockets = join(harness.processes, "1001/net");
+    sockets = join(harness.processes, "5000001/net");
     await mkdir(sockets, { recursive: true });
     await writeFile(join(sockets, "tcp"), "");
     harness.leader.assign(sampleTask("t1", { ports }));

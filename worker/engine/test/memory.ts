@@ -292,7 +292,8 @@ export class MemoryEngine implements Engine {
       await rejectOnAbort(waitSignal);
     }
     this.busy.delete(fake.status.name);
-    fake.status = { ...fake.status, state: "running", pid: 1000 + this.#created, exitCode: 0 };
+    // Above the highest PID of Linux, so that /proc never shows a real process for a fake container.
+    fake.status = { ...fake.status, state: "running", pid: 5_000_000 + this.#created, exitCode: 0 };
     this.calls.push(`start ${fake.status.name}`);
     this.#emit(fake, "start");
   }
