@@ -39,6 +39,11 @@ export interface Service {
   readonly specVersion: number;
   readonly previousSpec?: ServiceSpec;
   readonly previousSpecVersion?: number;
+  /** The ports of the HTTP routes of older specs whose tasks may still be running. Read it with `getTaskPort`. */
+  readonly olderRoutePorts?: readonly {
+    readonly specVersion: number;
+    readonly routes: readonly { readonly name: string; readonly port: number }[];
+  }[];
   /**
    * The current revision. Absent if the spec has never changed. `revisions` holds the revision history without the
    * current revision, sorted by number.
