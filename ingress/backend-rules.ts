@@ -1,9 +1,11 @@
+import { getCheckerLinkFile } from "./password-check.ts";
 import type { ProxyRoute } from "./proxy-state.ts";
 
 /** The backend settings of a route that require a reload, because HAProxy's runtime API cannot change them. */
 export interface BackendRules {
   readonly lines: readonly string[];
-  readonly users?: readonly string[];
+  /** Set if the route requires basic authentication. See `password-check.ts`. */
+  readonly checkerLinkFile?: string;
   readonly maintenancePage?: string;
 }
 
@@ -40,7 +42,7 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   if (isHttp2 === true) lines.push("default-server proto h2");
   return {
     lines,
-    ...(users !== undefined && { users }),
+    ...(users !== undefined && { checkerLinkFile: getCheckerLinkFile(route.id) }),
     ...(maintenancePage !== undefined && { maintenancePage: maintenancePage || defaultMaintenancePage }),
   };
 }

@@ -1,5 +1,6 @@
 import { getAllowListFile } from "./allow-list.ts";
 import type { Backend, Layout } from "./layout.ts";
+import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { httpsRedirectBackend } from "./route-map.ts";
 
@@ -53,6 +54,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "ssl-default-bind-options ssl-min-ver TLSv1.2",
       "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
       "ssl-load-extra-files none",
+      ...(state.routes.some(({ users }) => users !== undefined) ? [renderPasswordScriptLine(configDirectory)] : []),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
     renderSection("defaults", [
@@ -169,26 +171,22 @@ export function renderBackends(layout: Layout, configDirectory: string): string 
 
 function renderBackend(backend: Backend, configDirectory: string): string {
   const { name, rules, slots } = backend;
-  const { lines, users, maintenancePage } = rules;
+  const { lines, checkerLinkFile, maintenancePage } = rules;
   const page = `${configDirectory}/${getPageFile(backend)}`;
-  const userlist = users?.map((line) => `user ${line.replace(":", " password '")}'`);
-  return (
-    (userlist === undefined ? "" : renderSection(`userlist ${name}`, userlist)) +
-    renderSection(`backend ${name}`, [
-      `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
-      ...(users === undefined ? [] : [`http-request auth realm Restricted unless { http_auth(${name}) }`]),
-      ...(maintenancePage === undefined
-        ? []
-        : [
-            `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
-          ]),
-      ...lines,
-      ...slots.map(
-        ({ endpoint, isEnabled }, index) =>
-          `server s${index} ${endpoint}${index === 0 ? " backup" : ""}${isEnabled ? "" : " disabled"}`,
-      ),
-    ])
-  );
+  return renderSection(`backend ${name}`, [
+    `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
+    ...(checkerLinkFile === undefined ? [] : renderPasswordRules(configDirectory, checkerLinkFile)),
+    ...(maintenancePage === undefined
+      ? []
+      : [
+          `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
+        ]),
+    ...lines,
+    ...slots.map(
+      ({ endpoint, isEnabled }, index) =>
+        `server s${index} ${endpoint}${index === 0 ? " backup" : ""}${isEnabled ? "" : " disabled"}`,
+    ),
+  ]);
 }
 
 export function getPageFile({ name }: Backend): string {

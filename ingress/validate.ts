@@ -11,8 +11,8 @@ const hostPattern = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$
 const pathPattern = /^(?=.{1,256}$)(\/|(\/[\w.~@+=-]+)+)$/;
 const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
 /**
- * Matches the password hash formats that crypt(3) supports, and limits their cost factor. HAProxy hashes each request's
- * password in its event loop. If hashing takes several seconds, HAProxy aborts and all routes are interrupted.
+ * Matches the password hash formats that crypt(3) supports, and limits their cost factor. HAProxy hashes a password in its
+ * event loop, and aborts if that takes several seconds.
  */
 const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
 const pemBlockPattern = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;

@@ -1,4 +1,5 @@
-import { execFile } from "node:child_process";
+import { type ChildProcess, execFile, type StdioOptions, spawn } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -125,19 +126,7 @@ export class HaproxyProcess {
 
   /** Runs HAProxy until it exits or becomes a daemon. Returns its error messages if it fails. */
   #run(flags: readonly string[]): Promise<string | undefined> {
-    const { binary, configFile, user } = this.#options;
-    const capability = "-all,+net_bind_service";
-    const dropPrivilegesCommand = user && [
-      "setpriv",
-      `--reuid=${user.uid}`,
-      `--regid=${user.gid}`,
-      "--clear-groups",
-      "--no-new-privs",
-      `--inh-caps=${capability}`,
-      `--ambient-caps=${capability}`,
-      `--bounding-set=${capability}`,
-    ];
-    const [command = binary, ...args] = [...(dropPrivilegesCommand ?? []), binary, "-f", configFile, ...flags];
+    const { command, args } = getCommandLine(this.#options, flags);
     return new Promise((resolve) => {
       execFile(command, args, spawnOptions, (error, _stdout, stderr) => {
         // HAProxy continues a long [ALERT] message on indented lines, so join those lines first.
@@ -150,8 +139,44 @@ export class HaproxyProcess {
   }
 }
 
+/**
+ * Starts a single HAProxy process with a low CPU priority, and writes its error messages to `logFile`. The process keeps
+ * running after `skeind` exits.
+ */
+export function startBackgroundHaproxy(options: HaproxyProcessOptions, logFile: string): ChildProcess {
+  const { command, args } = getCommandLine(options, ["-db"]);
+  const log = openSync(logFile, "w", 0o600);
+  try {
+    const stdio: StdioOptions = ["ignore", "ignore", log];
+    const child = spawn("nice", [command, ...args], { ...spawnOptions, stdio, detached: true });
+    child.unref();
+    return child;
+  } finally {
+    closeSync(log);
+  }
+}
+
+function getCommandLine(
+  { binary, configFile, user }: HaproxyProcessOptions,
+  flags: readonly string[],
+): { readonly command: string; readonly args: readonly string[] } {
+  const capability = "-all,+net_bind_service";
+  const dropPrivilegesCommand = user && [
+    "setpriv",
+    `--reuid=${user.uid}`,
+    `--regid=${user.gid}`,
+    "--clear-groups",
+    "--no-new-privs",
+    `--inh-caps=${capability}`,
+    `--ambient-caps=${capability}`,
+    `--bounding-set=${capability}`,
+  ];
+  const [command = binary, ...args] = [...(dropPrivilegesCommand ?? []), binary, "-f", configFile, ...flags];
+  return { command, args };
+}
+
 /** Sends a signal, unless the process has exited since it was found. */
-function sendSignal(pid: number, name: NodeJS.Signals): void {
+export function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {

@@ -13,6 +13,7 @@ import {
 import { formatAllowList, getAllowListFile } from "../allow-list.ts";
 import { certificateListFile, getPageFile, renderBackends, routeMapFile } from "../haproxy-config.ts";
 import type { Layout } from "../layout.ts";
+import { passwordScript, passwordScriptFile } from "../password-check.ts";
 import type { ProxyCertificate } from "../proxy-state.ts";
 import { formatRouteMap, type RouteMap } from "../route-map.ts";
 import type { HaproxyProcessOptions } from "./haproxy-process.ts";
@@ -73,6 +74,7 @@ export class ProxyFiles {
       if (backend.rules.maintenancePage !== undefined)
         files.set(`${directory}/${getPageFile(backend)}`, backend.rules.maintenancePage);
     }
+    files.set(`${directory}/${passwordScriptFile}`, passwordScript);
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
     files.set(this.configFile, frontend + renderBackends(layout, directory));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);

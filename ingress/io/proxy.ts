@@ -15,6 +15,7 @@ import { createRouteMap, diffRouteMaps } from "../route-map.ts";
 import { parseAccessLogLine, parseBackendStatistics, parseBusySlots } from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
+import { PasswordCheckers } from "./password-checkers.ts";
 import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 
@@ -36,6 +37,7 @@ export class IngressProxy {
   readonly #options: ProxyOptions;
   readonly #files: ProxyFiles;
   readonly #process: HaproxyProcess;
+  readonly #passwordCheckers: PasswordCheckers;
   #appliedSnapshot: AppliedSnapshot | undefined;
   /**
    * Maps the fingerprint of each rejected route or certificate to HAProxy's error message. A rejected route or
@@ -56,7 +58,8 @@ export class IngressProxy {
   constructor(options: ProxyOptions) {
     this.#options = options;
     this.#files = new ProxyFiles(options.directory, options.user);
-    const { configFile, runDirectory } = this.#files;
+    const { configDirectory, configFile, runDirectory } = this.#files;
+    this.#passwordCheckers = new PasswordCheckers({ ...options, configDirectory, runDirectory });
     this.#process = new HaproxyProcess({ binary: options.binary, user: options.user, configFile, runDirectory });
     this.#appliedSnapshot = this.#files.loadApplied();
   }
@@ -79,6 +82,7 @@ export class IngressProxy {
     };
     return [
       ...rejections,
+      ...this.#passwordCheckers.update(state.routes),
       ...state.routes.flatMap((route) => listRejections("route", route.id, route)),
       ...state.certificates.flatMap((certificate) => listRejections("certificate", certificate.host, certificate)),
     ];
@@ -89,6 +93,10 @@ export class IngressProxy {
    * proxy.
    */
   async isHealthy(): Promise<boolean> {
+    return this.#passwordCheckers.isHealthy() && (await this.#isWorkerCurrent());
+  }
+
+  async #isWorkerCurrent(): Promise<boolean> {
     return (
       this.#appliedSnapshot !== undefined && (await this.#process.findWorker()) === this.#appliedSnapshot.workerPid
     );
@@ -150,6 +158,7 @@ export class IngressProxy {
   /** Stops HAProxy, which closes all its connections, and deletes its files. */
   async remove(): Promise<void> {
     await this.#process.stop();
+    this.#passwordCheckers.update([]);
     this.#files.remove();
     this.#appliedSnapshot = undefined;
     this.#countersBeforeReload = new Map();
@@ -159,7 +168,7 @@ export class IngressProxy {
   /** Tries to apply the state through the runtime API. Returns false if the change requires a reload. */
   async #tryRuntimeUpdate(state: ProxyState): Promise<boolean> {
     const applied = this.#appliedSnapshot;
-    if (applied === undefined || !(await this.isHealthy())) return false;
+    if (applied === undefined || !(await this.#isWorkerCurrent())) return false;
     const socket = this.#process.runtimeSocket;
     try {
       const busySlots = parseBusySlots(await sendCommand(socket, "show servers conn"));

@@ -58,8 +58,7 @@ function findUserLineProblem(line: string): string | undefined {
   if (hash.startsWith("$apr1$")) return "has an apr1 hash (htpasswd's default), which crypt(3) does not support";
   if (!hashFormats.some((format) => format.test(hash)))
     return "does not have a bcrypt, yescrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
-  // Detect slow hashes, because the proxy hashes the password on every request and cannot serve other requests while it
-  // does so.
+  // Detect slow hashes, because HAProxy aborts if hashing a password takes several seconds.
   const isSlowHash = /^\$(2.\$(1[3-9]|[2-9])|[56]\$rounds=\d{6})/.test(hash);
   return isSlowHash ? "has a hash that is too expensive (at most bcrypt cost 12, or 99999 rounds)" : undefined;
 }

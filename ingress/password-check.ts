@@ -1,0 +1,107 @@
+import { hash } from "node:crypto";
+
+/*
+ * HAProxy computes the hash of every user when it loads a user list, and blocks a thread for every request while it
+ * hashes that request's password. A bcrypt hash can take a quarter of a second. The proxy therefore has no user lists.
+ * Each password file is served by a checker, which is a separate HAProxy process. A large file or a flood of wrong
+ * passwords then delays only the logins to the routes that use this file.
+ *
+ * Each route has a small file that contains the path of its checker's socket. Replacing that file changes the route's
+ * users without a reload.
+ */
+
+export function getPasswordDirectory(configDirectory: string): string {
+  return `${configDirectory}-passwords`;
+}
+
+/** Returns the name of the file that points to the route's checker. */
+export function getCheckerLinkFile(routeId: string): string {
+  return `${hash("sha256", routeId).slice(0, 32)}.link`;
+}
+
+/** The line of the `global` section that `renderPasswordRules` depends on. */
+export function renderPasswordScriptLine(configDirectory: string): string {
+  return `lua-load ${configDirectory}/${passwordScriptFile}`;
+}
+
+/** Returns the rules of a backend with basic authentication. A request passes only if the checker has accepted it. */
+export function renderPasswordRules(configDirectory: string, linkFile: string): readonly string[] {
+  return [
+    `http-request lua.check_password ${getPasswordDirectory(configDirectory)}/${linkFile}`,
+    "http-request auth realm Restricted if { var(txn.password) -m str wrong }",
+    'http-request return status 503 content-type text/plain string "the password could not be checked; try again\\n" unless { var(txn.password) -m str correct }',
+  ];
+}
+
+export function renderCheckerConfig(users: readonly string[], socket: string): string {
+  return [
+    "global",
+    "  nbthread 1",
+    // Keep the queue short, so that the checker is available again soon after a flood has ended.
+    "  maxconn 16",
+    "userlist users",
+    ...users.map((line) => `  user ${line.replace(":", " password '")}'`),
+    "frontend checker",
+    "  mode http",
+    "  timeout client 10s",
+    `  bind unix@${socket} mode 600`,
+    "  http-request return status 204 if { http_auth(users) }",
+    "  http-request return status 401",
+    "",
+  ].join("\n");
+}
+
+/**
+ * Sets `txn.password` to "correct" or "wrong". The script retries for 10 seconds while the checker is starting or busy,
+ * and then leaves the variable unset. It caches a digest of correct credentials for each checker, so that a user's
+ * password is hashed only once.
+ */
+export const passwordScript = String.raw`
+local accepted, accepted_count = {}, 0
+
+local function read_socket_path(link)
+  local file = io.open(link)
+  if not file then return nil end
+  local path = file:read("a")
+  file:close()
+  return path
+end
+
+local function query(path, credentials)
+  local socket = core.tcp()
+  socket:settimeout(10)
+  local line = socket:connect("unix@" .. path)
+    and socket:send("GET / HTTP/1.0\r\nAuthorization: " .. credentials .. "\r\n\r\n")
+    and socket:receive("*l")
+  socket:close()
+  return line and line:match("^HTTP/1%.%d (%d+)")
+end
+
+local function check(txn, link)
+  local credentials = txn.sf:req_fhdr("authorization")
+  if #credentials > 2048 or not credentials:match("^%a+ +[%w+/=]+$") then return "wrong" end
+  local digest = txn.c:sha2(credentials)
+  local deadline, delay = core.now().sec + 10, 20
+  repeat
+    local path = read_socket_path(link)
+    if path and accepted[path .. digest] then return "correct" end
+    local status = path and query(path, credentials)
+    if status == "401" then return "wrong" end
+    if status == "204" then
+      if accepted_count >= 10000 then accepted, accepted_count = {}, 0 end
+      accepted[path .. digest], accepted_count = true, accepted_count + 1
+      return "correct"
+    end
+    core.msleep(delay)
+    delay = math.min(2 * delay, 2000)
+  until core.now().sec > deadline
+end
+
+core.register_action("check_password", { "http-req" }, function(txn, link)
+  local result = check(txn, link)
+  if result then txn:set_var("txn.password", result) end
+end, 1)
+`;
+
+/** The name depends on the content, so that an upgrade that changes the script reloads the proxy. */
+export const passwordScriptFile = `${hash("sha256", passwordScript).slice(0, 8)}.lua`;
