@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type ErrorCode, errorDefinitions, invalid, SkeinError } from "./error.ts";
+import { type ErrorCode, errorDefinitions, getErrorMessage, invalid, SkeinError } from "./error.ts";
 
 test("fills in every placeholder in the message", () => {
   expect(new SkeinError("NOT_FOUND", { kind: "service", name: "web" }).message).toBe("service web not found");
@@ -35,3 +35,9 @@ test.each(Object.keys(errorDefinitions) as ErrorCode[])(
     expect(allowedStatuses[grpc]).toContain(http);
   },
 );
+
+test("lists the causes of an AggregateError that has no message of its own", () => {
+  const causes = [new Error("IPv6 failed"), new Error("IPv4 failed")];
+  expect(getErrorMessage(new AggregateError(causes))).toBe("IPv6 failed; IPv4 failed");
+  expect(getErrorMessage(new AggregateError(causes, "summary"))).toBe("summary");
+});

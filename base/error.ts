@@ -120,6 +120,8 @@ export function invalid(reason: string): SkeinError<"INVALID"> {
 
 /** Returns the message of any thrown value. */
 export function getErrorMessage(error: unknown): string {
+  // Node.js reports a failure to connect to a host with several addresses as an AggregateError without a message.
+  if (error instanceof AggregateError && error.message === "") return error.errors.map(getErrorMessage).join("; ");
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -1,6 +1,7 @@
 import http from "node:http";
 import https from "node:https";
 import tls from "node:tls";
+import { getErrorMessage } from "../error.ts";
 import { version } from "../version.ts";
 import { abortable } from "./abortable.ts";
 import { selectProxy } from "./proxy.ts";
@@ -44,7 +45,12 @@ export async function sendOutboundRequest(
   // Node.js ignores the signal while it waits for a proxy to respond to CONNECT. Set `timeout` as well, so that the
   // socket is closed if the proxy never responds.
   const options = { method, headers, signal, timeout: timeoutMs };
-  const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
+  const agent = {
+    // If a host has several addresses, Node.js abandons each address after 250 ms by default. That is too short for a
+    // distant server, or for a retransmitted SYN.
+    autoSelectFamilyAttemptTimeout: 2_000,
+    ...(proxy !== undefined && { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } }),
+  };
   const getTlsOptions = (): tls.ConnectionOptions =>
     trust === undefined ? { ca: listTrustedCaCertificates(extraCa), cert, key } : { secureContext: trust };
   const request =
@@ -58,8 +64,8 @@ export async function sendOutboundRequest(
     return await abortable(response, signal);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    const reason = deadline.aborted ? `no response within ${timeoutMs / 1000} s` : error.message;
-    if (proxy === undefined) throw deadline.aborted ? new Error(reason, { cause: error }) : error;
+    const reason = deadline.aborted ? `no response within ${timeoutMs / 1000} s` : getErrorMessage(error);
+    if (proxy === undefined) throw reason !== error.message ? new Error(reason, { cause: error }) : error;
     // Do not attach Node's error as the cause, because it includes the proxy URL with the password.
     throw new Error(`request through proxy ${proxy.host} failed: ${reason.replaceAll(proxy.href, proxy.origin)}`);
   }
