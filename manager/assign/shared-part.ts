@@ -36,6 +36,7 @@ export class SharedPart {
 
   put(item: AssignmentItem): void {
     const key = getItemKey(item);
+    if (this.#items.get(key)?.item === item) return;
     const text = JSON.stringify(item);
     if (this.#items.get(key)?.text === text) return;
     this.#items.set(key, { item, text, bytes: encoder.encode(text) });

@@ -16,12 +16,14 @@ import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
+import { requireRoutesWithinLimits } from "./route-limits.ts";
 
 /**
- * Throws if a route's host belongs to another stack, or if a route refers to a secret or config that is missing or
- * unsuitable.
+ * Throws if the routes exceed a limit of their stack, if a route's host belongs to another stack, or if a route refers
+ * to a secret or config that is missing or unsuitable.
  */
 export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
+  requireRoutesWithinLimits(view, spec, own);
   for (const claim of listNewClaims(spec, own)) requireOwnHost(view, claim, { spec, own });
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
     const { kind, name, label, use } = reference;

@@ -23,3 +23,19 @@ test.each([
     expect(listRequiredCertificates(view, routes).map(({ host }) => host)).toEqual(hosts);
   },
 );
+
+test("reads each route's hosts a constant number of times, however many hosts there are", () => {
+  let reads = 0;
+  const hosts = ["*.shop.test", ...Array.from({ length: 99 }, (_, index) => `h${index}.other.test`)];
+  const [route] = parseRoutes({ "skein.http.host": hosts.join(), "skein.http.port": "80" });
+  const counted = {
+    ...route,
+    get hosts() {
+      reads += 1;
+      return hosts;
+    },
+  };
+  const view = { ingress: () => undefined, certificate: () => undefined };
+  expect(listRequiredCertificates(view, [counted])).toHaveLength(100);
+  expect(reads).toBeLessThan(5);
+});

@@ -1,5 +1,6 @@
 import type { View } from "../cluster/view.ts";
 import { type CertificateIssuer, getCertificateId } from "./certificate.ts";
+import { getCoveringWildcard } from "./claims.ts";
 import { getAllHosts, type HttpRoute } from "./route.ts";
 
 export interface RequiredCertificate {
@@ -37,11 +38,26 @@ export function findRequiredCertificate(
   if (tls.kind !== "auto" && tls.kind !== "internal") return undefined;
   const issuer = tls.kind === "auto" ? "acme" : "internal";
   const hostCertificate = { id: getCertificateId(issuer, host), issuer, host } as const;
-  const name = host.replace(/^[^.]+\./, "*.");
-  if (name === host || !routes.some((route) => route.tls.kind === tls.kind && getAllHosts(route).includes(name)))
-    return hostCertificate;
+  const wildcards = getWildcards(routes);
+  const name = wildcards.size === 0 ? undefined : getCoveringWildcard(host);
+  if (name === undefined || !wildcards.has(`${tls.kind} ${name}`)) return hostCertificate;
   if (issuer === "acme" && view.ingress()?.settings.dnsProvider === undefined) return hostCertificate;
   const wildcard = { id: getCertificateId(issuer, name), issuer, host: name } as const;
   const isIssued = (id: string): boolean => view.certificate(id)?.issued !== undefined;
   return isIssued(wildcard.id) || !isIssued(hostCertificate.id) ? wildcard : hostCertificate;
+}
+
+const wildcardsByRoutes = new WeakMap<readonly HttpRoute[], ReadonlySet<string>>();
+
+/** Returns "TLS-KIND WILDCARD" for each wildcard of the routes. The result is cached, because every host needs it. */
+function getWildcards(routes: readonly HttpRoute[]): ReadonlySet<string> {
+  const wildcards =
+    wildcardsByRoutes.get(routes) ??
+    new Set(
+      routes.flatMap((route) =>
+        getAllHosts(route).flatMap((host) => (host.startsWith("*.") ? [`${route.tls.kind} ${host}`] : [])),
+      ),
+    );
+  wildcardsByRoutes.set(routes, wildcards);
+  return wildcards;
 }

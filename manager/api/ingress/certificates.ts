@@ -66,22 +66,40 @@ function parseSecretCertificate({ spec }: Secret): SecretCertificate | undefined
   }
 }
 
-/** Caches the issuer name of each certificate chain, because the dashboard polls the route list. */
+/**
+ * The name of each issuer, by its encoded form. Parsing a certificate is too slow for a list of thousands of hosts, but
+ * those hosts have only a few issuers.
+ */
 const issuerNames = new Map<string, string | undefined>();
 const maxCachedIssuerNames = 5_000;
 
 /** Returns the organization and common name of the CA that signed the first certificate of the chain. */
 export function getIssuerName(chain: string): string | undefined {
-  if (issuerNames.size > maxCachedIssuerNames) issuerNames.clear();
-  if (!issuerNames.has(chain)) issuerNames.set(chain, parseIssuerName(chain));
-  return issuerNames.get(chain);
-}
-
-function parseIssuerName(chain: string): string | undefined {
   try {
-    const { O, CN } = new X509Certificate(chain).toLegacyObject().issuer;
-    return [...new Set([O, CN].flat())].filter(Boolean).join(" ") || undefined;
+    const key = readEncodedIssuer(chain);
+    if (issuerNames.size > maxCachedIssuerNames) issuerNames.clear();
+    if (!issuerNames.has(key)) {
+      const { O, CN } = new X509Certificate(chain).toLegacyObject().issuer;
+      issuerNames.set(key, [...new Set([O, CN].flat())].filter(Boolean).join(" ") || undefined);
+    }
+    return issuerNames.get(key);
   } catch {
     return undefined; // The route is still listed, without an issuer.
   }
+}
+
+/** Returns the issuer field of the first certificate (RFC 5280, section 4.1). Throws if the certificate is truncated. */
+function readEncodedIssuer(chain: string): string {
+  const der = Buffer.from(/-----BEGIN CERTIFICATE-----([^-]*)/.exec(chain)?.[1] ?? "", "base64");
+  const locate = (offset: number): { readonly start: number; readonly end: number } => {
+    const length = der.readUInt8(offset + 1);
+    const lengthBytes = length < 0x80 ? 0 : length - 0x80;
+    const start = offset + 2 + lengthBytes;
+    return { start, end: start + (lengthBytes === 0 ? length : der.readUIntBE(offset + 2, lengthBytes)) };
+  };
+  const firstField = locate(locate(0).start).start;
+  const hasVersion = der.readUInt8(firstField) === 0xa0;
+  const serialNumber = locate(hasVersion ? locate(firstField).end : firstField);
+  const issuer = locate(locate(serialNumber.end).end);
+  return der.toString("latin1", issuer.start, issuer.end);
 }

@@ -5,6 +5,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { passwordFile, RouteScenario, route } from "../../plan/scenario/routes.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { apply } from "../../store/state.ts";
 
 let scenario: RouteScenario;
 beforeEach(() => {
@@ -199,4 +200,43 @@ test("does not schedule tasks with HTTP routes on nodes that the routing mesh ca
   const nodesOf = (name: string) =>
     [...scenario.world.state.tasksOfService(getService(name).id)].map(({ nodeId }) => nodeId);
   expect([nodesOf("plain"), nodesOf("web")]).toEqual([["w1"], [undefined]]);
+});
+
+describe("limits of a stack", () => {
+  /** Returns the options for routes with 100 hosts each. */
+  const manyHosts = (domain: string, routes: number): string =>
+    Array.from({ length: routes }, (_, index) => {
+      const hosts = Array.from({ length: 100 }, (_, host) => `h${host}.r${index}.${domain}`);
+      return `skein.http.r${index}.host=${hosts.join()} skein.http.r${index}.port=80`;
+    }).join(" ");
+
+  test("rejects more than 1,000 host names, counted over all services of the stack", () => {
+    expect(create("a", `${inStack("big")} ${manyHosts("a.test", 6)}`)).toBe("ok");
+    expect(create("b", `${inStack("big")} ${manyHosts("b.test", 4)}`)).toBe("ok");
+    expect(create("c", `${inStack("big")} ${route("c.test")}`)).toMatch(
+      /^400 .*stack big would have 1001 host names .* the limit is 1000; .*wildcard/,
+    );
+    expect(create("c", `${inStack("other")} ${route("c.test")}`)).toBe("ok");
+    expect(update("b", `${inStack("big")} ${manyHosts("new.test", 4)}`)).toBe("ok");
+    expect(create("alone", manyHosts("alone.test", 11))).toMatch(/^400 .*service alone would have 1100 host names/);
+  });
+
+  test("updates a stored service that exceeds the limit, unless the update adds host names", () => {
+    create("old", route("old.test"));
+    const { state, now } = scenario.world;
+    const stored = getService("old");
+    const row = { ...stored, spec: { ...stored.spec, Labels: toSpec("old", manyHosts("old.test", 20)).Labels } };
+    apply(state, { index: state.index + 1, nowMs: now, changes: [{ table: "service", id: row.id, row }] });
+    expect(update("old", `${manyHosts("old.test", 20)} replicas=2`)).toBe("ok");
+    expect(update("old", manyHosts("old.test", 21))).toMatch(/^400 .*2100 host names/);
+    expect(update("old", manyHosts("old.test", 15))).toBe("ok");
+  });
+
+  test("rejects more than 32 password secrets", () => {
+    const results = Array.from({ length: 33 }, (_, index) => {
+      scenario.createFile("createSecret", `users${index}`, passwordFile);
+      return create(`s${index}`, `${inStack("big")} ${route(`s${index}.test`, `auth=secret:users${index}`)}`);
+    });
+    expect(results.filter((result) => result !== "ok")).toEqual([expect.stringContaining("33 password secrets")]);
+  });
 });
