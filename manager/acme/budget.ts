@@ -1,25 +1,46 @@
+import { addToCount } from "../../base/collections.ts";
 import type { AttemptKind, CertificateAttempt } from "../../model/http/certificate.ts";
 import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
+import type { OwnedCertificate } from "./required.ts";
 import { type CertificateState, dayMs, getValidatedName, hourMs, isFromFuture } from "./state.ts";
 
 interface RateLimit {
-  readonly name: "validations" | "orders" | "name" | "domain";
+  readonly name:
+    | "validations"
+    | "orders"
+    | "new-orders"
+    | "owner-orders"
+    | "owner-new-orders"
+    | "name"
+    | "domain"
+    | "owner-domain";
   readonly kinds: readonly AttemptKind[];
   readonly max: number;
   readonly windowMs: number;
   /** Absent if the limit applies to every CA. */
   readonly directories?: readonly string[];
   /** Returns the key under which attempts for this host are counted. Hosts with the same key share the limit. */
-  readonly getScope: (host: string) => string;
+  readonly getScope: (host: string, owner: string) => string;
+  /** Absent if the limit delays every order. Orders that it does not delay still count toward it. */
+  readonly delays?: "new-certificates" | "shared-domains";
   readonly describe: (scope: string) => string;
 }
 
 export const historyMs = 7 * dayMs;
 
+const orderWindow = {
+  kinds: ["order"],
+  windowMs: 3 * hourMs,
+  directories: [defaultAcmeDirectory, stagingAcmeDirectory],
+} as const;
+
 /**
  * The rate limits of Let's Encrypt. They are modeled as sliding windows, which are stricter than the token buckets that
  * Let's Encrypt uses. Most of these limits are not applied to other CAs, which have different limits or none. Private
  * CAs in particular often issue certificates that must be renewed daily.
+ *
+ * All stacks share the ACME account. One stack therefore gets only half of its orders, and a fifth of the account's
+ * orders and of each stack's share is reserved for renewals.
  */
 const limits: readonly RateLimit[] = [
   {
@@ -32,12 +53,35 @@ const limits: readonly RateLimit[] = [
   },
   {
     name: "orders",
-    kinds: ["order"],
+    ...orderWindow,
     max: 300,
-    windowMs: 3 * hourMs,
-    directories: [defaultAcmeDirectory, stagingAcmeDirectory],
     getScope: () => "",
     describe: () => "Let's Encrypt allows 300 orders in 3 hours; Skein continues automatically",
+  },
+  {
+    name: "new-orders",
+    ...orderWindow,
+    max: 240,
+    delays: "new-certificates",
+    getScope: () => "",
+    describe: () =>
+      "Let's Encrypt allows 300 orders in 3 hours, and the last 60 are reserved for renewals; Skein continues automatically",
+  },
+  {
+    name: "owner-orders",
+    ...orderWindow,
+    max: 150,
+    getScope: (_host, owner) => owner,
+    describe: (owner) => `${owner} has used its share of 150 orders in 3 hours; Skein continues automatically`,
+  },
+  {
+    name: "owner-new-orders",
+    ...orderWindow,
+    max: 120,
+    delays: "new-certificates",
+    getScope: (_host, owner) => owner,
+    describe: (owner) =>
+      `${owner} has placed 120 orders in 3 hours, and the rest of its share is reserved for renewals; Skein continues automatically`,
   },
   {
     name: "name",
@@ -58,6 +102,17 @@ const limits: readonly RateLimit[] = [
     describe: (domain) =>
       `Let's Encrypt allows 50 new certificates a week for ${domain}: wait, or use a wildcard host with a DNS provider`,
   },
+  {
+    name: "owner-domain",
+    kinds: ["issuance"],
+    max: 35,
+    windowMs: historyMs,
+    directories: [defaultAcmeDirectory],
+    delays: "shared-domains",
+    getScope: (host, owner) => `${owner} under ${getRegisteredDomain(host)}`,
+    describe: (scope) =>
+      `the hosts of ${scope} have used their share of 35 of the domain's 50 new certificates a week: wait, or use a wildcard host with a DNS provider`,
+  },
 ];
 
 export interface ExhaustedLimit {
@@ -73,31 +128,42 @@ export interface ExhaustedLimit {
 export class Budget {
   readonly #directory: string;
   readonly #limits: readonly RateLimit[];
+  /** The registered domains under which several stacks have hosts. */
+  readonly #sharedDomains = new Set<string>();
+  /** Newest first. */
   readonly #attemptTimes = new Map<string, number[]>();
   readonly #reservedCounts = new Map<string, number>();
 
-  constructor(rows: Iterable<CertificateState>, directory: string, now: number) {
+  constructor(rows: Iterable<CertificateState>, required: readonly OwnedCertificate[], directory: string, now: number) {
     this.#directory = directory;
     this.#limits = limits.filter(({ directories }) => directories?.includes(directory) ?? true);
+    const ordered = required.filter(({ issuer }) => issuer === "acme");
+    for (const [domain, certificates] of Map.groupBy(ordered, ({ host }) => getRegisteredDomain(host)))
+      if (certificates.some(({ owner }) => owner !== certificates[0]?.owner)) this.#sharedDomains.add(domain);
+    // Older versions did not record the owner of an attempt.
+    const currentOwners = new Map(ordered.map(({ host, owner }) => [host, owner]));
     for (const { host, attempts = [] } of rows) {
-      for (const { kind, at } of attempts.filter((attempt) => attempt.directory === directory)) {
+      for (const attempt of attempts.filter((recorded) => recorded.directory === directory)) {
+        const { kind, at, owner = currentOwners.get(host) ?? "" } = attempt;
         for (const limit of this.#limits) {
           if (!limit.kinds.includes(kind) || at + limit.windowMs <= now || isFromFuture(at, now)) continue;
-          const times = this.#attemptTimes.get(getKey(limit, host)) ?? [];
+          const key = getKey(limit, host, owner);
+          const times = this.#attemptTimes.get(key) ?? [];
           times.push(at);
-          this.#attemptTimes.set(getKey(limit, host), times);
+          this.#attemptTimes.set(key, times);
         }
       }
     }
+    for (const times of this.#attemptTimes.values()) times.sort((left, right) => right - left);
   }
 
   /** Returns the exhausted rate limit that delays this certificate's order the longest, if any. */
-  findExhausted(row: CertificateState): ExhaustedLimit | undefined {
-    const exhaustedLimits = this.#getLimits(row).flatMap((limit) => {
-      const times = this.#attemptTimes.get(getKey(limit, row.host)) ?? [];
-      if (times.length < limit.max) return [];
-      const until = (times.toSorted((left, right) => right - left)[limit.max - 1] ?? 0) + limit.windowMs;
-      return [{ name: limit.name, message: limit.describe(limit.getScope(row.host)), until }];
+  findExhausted(row: CertificateState, owner: string): ExhaustedLimit | undefined {
+    const exhaustedLimits = this.#getDelayingLimits(row).flatMap((limit) => {
+      const oldest = this.#attemptTimes.get(getKey(limit, row.host, owner))?.[limit.max - 1];
+      if (oldest === undefined) return [];
+      const message = limit.describe(limit.getScope(row.host, owner));
+      return [{ name: limit.name, message, until: oldest + limit.windowMs }];
     });
     return exhaustedLimits.toSorted((left, right) => right.until - left.until)[0];
   }
@@ -106,16 +172,22 @@ export class Budget {
    * Whether the rate limits leave room for the requests that this certificate's order still has to send. The check
    * assumes that every running order will send all the requests reserved for it.
    */
-  canReserve(row: CertificateState): boolean {
-    return this.#getLimits(row).every((limit) => {
-      const key = getKey(limit, row.host);
+  canReserve(row: CertificateState, owner: string): boolean {
+    return this.#getDelayingLimits(row).every((limit) => {
+      const key = getKey(limit, row.host, owner);
       return (this.#attemptTimes.get(key)?.length ?? 0) + (this.#reservedCounts.get(key) ?? 0) < limit.max;
     });
   }
 
-  reserve(row: CertificateState): void {
-    for (const key of this.#getLimits(row).map((limit) => getKey(limit, row.host)))
-      this.#reservedCounts.set(key, (this.#reservedCounts.get(key) ?? 0) + 1);
+  reserve(row: CertificateState, owner: string): void {
+    for (const limit of this.#getLimits(row)) addToCount(this.#reservedCounts, getKey(limit, row.host, owner), 1);
+  }
+
+  #getDelayingLimits(row: CertificateState): readonly RateLimit[] {
+    return this.#getLimits(row).filter(({ delays }) => {
+      if (delays === "new-certificates") return getIssuanceKind(row, this.#directory) === "issuance";
+      return delays === undefined || this.#sharedDomains.has(getRegisteredDomain(row.host));
+    });
   }
 
   #getLimits(row: CertificateState): readonly RateLimit[] {
@@ -156,6 +228,6 @@ export function getRegisteredDomain(host: string): string {
     .join(".");
 }
 
-function getKey({ name, getScope }: RateLimit, host: string): string {
-  return `${name}/${getScope(host)}`;
+function getKey({ name, getScope }: RateLimit, host: string, owner: string): string {
+  return `${name}/${getScope(host, owner)}`;
 }

@@ -135,8 +135,8 @@ function guessCause(host: string, challenge: ChallengeType, { type, address = ""
 const hintsByProblemType: ReadonlyMap<string, string> = new Map([
   ["caa", "allow this CA in the domain's CAA records"],
   ["rejectedIdentifier", 'use another host name, or set tls to "internal"'],
-  ["externalAccountRequired", 'run "skein ingress update" with --acme-eab-key-id and --acme-eab-secret'],
-  ["invalidContact", 'correct the address with "skein ingress update --acme-email"'],
+  ["externalAccountRequired", 'run "skein ingress update" with --acme-eab-key-id, --acme-eab-secret and --acme-email'],
+  ["invalidContact", 'set a valid address with "skein ingress update --acme-email"'],
   ["unauthorized", 'check the account settings with "skein ingress inspect"'],
 ]);
 

@@ -12,6 +12,7 @@ import {
   maxJobs,
   type PlanInput,
   planCertificates,
+  renewalReserve,
 } from "./plan.ts";
 import { getRenewalTime, updateSchedule } from "./renewal.ts";
 import { type CertificateState, dayMs, hourMs, minuteMs } from "./state.ts";
@@ -36,7 +37,12 @@ const listOrdered = ({ jobs }: CertificatePlan): readonly string[] =>
   jobs.filter(({ kind }) => kind === "order").map(({ row }) => row.host);
 
 function plan(rows: readonly CertificateState[], input: Partial<PlanInput> = {}): CertificatePlan {
-  return planCertificates({ now, ingress, rows, required: rows, isSuspended: false, running: new Map(), ...input });
+  // A host that starts with "NAME-" belongs to the stack NAME.
+  const required = (input.required ?? rows).map((row) => ({
+    ...row,
+    owner: `stack ${/^(\w+)-/.exec(row.host)?.[1] ?? "main"}`,
+  }));
+  return planCertificates({ now, ingress, rows, isSuspended: false, running: new Map(), ...input, required });
 }
 
 test("stays idle when there are no routes", () => {
@@ -57,15 +63,80 @@ test("issues internal certificates while the cluster is suspended", () => {
   expect(plan(rows, { isSuspended: true })).toMatchObject({ jobs: [], saved: [], internal: [{ host: "a.test" }] });
 });
 
-test("reserves job capacity for new hosts when many other hosts are failing", () => {
-  const failing = createRows(40, "bad").map((row) => recordOrderFailure(row, rejection, ingress, now - hourMs));
-  const { jobs } = plan(failing);
-  expect(jobs).toHaveLength(maxBackgroundJobs);
-  const running = new Map<string, Job>(jobs.map((job) => [job.row.id, job]));
-  const fresh = createRows(40, "new");
-  expect(listOrdered(plan([...failing, ...fresh], { running }))).toEqual(
-    fresh.slice(0, maxJobs - maxBackgroundJobs).map(({ host }) => host),
-  );
+describe("sharing between stacks", () => {
+  const due = { issued: createIssued(now - 70 * dayMs) };
+  const fail = (row: CertificateState): CertificateState => recordOrderFailure(row, rejection, ingress, now - hourMs);
+  const start = ({ jobs }: CertificatePlan): Map<string, Job> => new Map(jobs.map((job) => [job.row.id, job]));
+  /** Returns the rows of hosts that the stack has ordered certificates for, and has since removed. */
+  const createOrdered = (stack: string, count: number, kind: AttemptKind = "order"): CertificateState[] =>
+    createRows(count, `${stack}-old`, {
+      attempts: [{ kind, directory, at: now - hourMs, owner: `stack ${stack}` }],
+    });
+
+  test("reserves job capacity for new hosts when many other hosts are failing", () => {
+    const failing = ["a-", "b-", "c-"].flatMap((stack) => createRows(40, `${stack}bad`)).map(fail);
+    const running = start(plan(failing));
+    expect(running.size).toBe(maxBackgroundJobs);
+    const fresh = createRows(40, "new");
+    expect(listOrdered(plan([...failing, ...fresh], { running }))).toEqual(
+      fresh.slice(0, maxJobs - renewalReserve - maxBackgroundJobs).map(({ host }) => host),
+    );
+  });
+
+  test.each([
+    ["new hosts", createRows(500, "big-")],
+    ["renewals", createRows(500, "big-", due)],
+    ["failing hosts", createRows(500, "big-").map(fail)],
+    ["failing renewals", createRows(500, "big-", due).map(fail)],
+  ])("starts another stack's order, retry and renewal while one stack's jobs for %s hang", (_title, backlog) => {
+    const running = start(plan(backlog));
+    const others = [createRow("new.com"), fail(createRow("retry.com")), createRow("due.com", due)];
+    expect(listOrdered(plan([...backlog, ...others], { running }))).toEqual(["due.com", "new.com", "retry.com"]);
+  });
+
+  test("starts a renewal while several stacks fill the queue, and gives a free slot to the stack with the fewest jobs", () => {
+    const backlog = [...createRows(100, "a-"), ...createRows(100, "b-")];
+    const running = start(plan(backlog));
+    const rows = [...backlog, createRow("new.com"), createRow("a-due.com", due)];
+    expect(listOrdered(plan(rows, { running }))).toEqual(["a-due.com"]);
+    running.delete(backlog[0].id);
+    expect(listOrdered(plan(rows, { running }))).toEqual(["a-due.com", "new.com"]);
+  });
+
+  test("limits a stack to its share of orders, also if it has removed the hosts that it ordered", () => {
+    const required = [createRow("big-new.com"), createRow("big-due.com", due), createRow("other.com")];
+    const planAfter = (orders: number) => plan([...createOrdered("big", orders), ...required], { required });
+    expect(listOrdered(planAfter(118))).toEqual(["big-due.com", "other.com", "big-new.com"]);
+    expect(listOrdered(planAfter(120))).toEqual(["big-due.com", "other.com"]);
+    expect(planAfter(120).saved).toMatchObject([
+      { host: "big-new.com", failure: { message: expect.stringContaining("stack big"), retryAt: now + 2 * hourMs } },
+    ]);
+    expect(listOrdered(planAfter(150))).toEqual(["other.com"]);
+  });
+
+  test("counts orders that an older version recorded toward the stack that uses the host", () => {
+    const old = createRows(150, "big-old", { issued: createIssued(now), attempts: createAttempts("order", 1, now) });
+    expect(listOrdered(plan([...old, createRow("big-new.com"), createRow("other.com")]))).toEqual(["other.com"]);
+  });
+
+  test("keeps the account's last orders for renewals", () => {
+    const required = [createRow("new.com"), createRow("due.com", due)];
+    const rows = [...createOrdered("a", 120), ...createOrdered("b", 120), ...required];
+    expect(listOrdered(plan(rows, { required }))).toEqual(["due.com"]);
+  });
+
+  test("leaves part of a domain's weekly certificates to the other stacks that use the domain", () => {
+    const used = createOrdered("big", 35, "issuance");
+    const required = [createRow("big-new.shop.com"), createRow("other.shop.com")];
+    expect(listOrdered(plan(used, { required }))).toEqual(["other.shop.com"]);
+    expect(listOrdered(plan(used, { required: required.slice(0, 1) }))).toEqual(["big-new.shop.com"]);
+  });
+
+  test("issues another stack's internal certificate before the backlog of a large stack", () => {
+    const rows = [...createRows(6_400, "big-"), createRow("small.test")];
+    const { internal } = plan(rows.map((row) => ({ ...row, issuer: "internal" })));
+    expect(internal[1].host).toBe("small.test");
+  });
 });
 
 describe("renewal", () => {

@@ -1,17 +1,19 @@
 import { never } from "../../base/clock.ts";
+import { addToCount } from "../../base/collections.ts";
 import type { CertificateFailure } from "../../model/http/certificate.ts";
 import type { Ingress } from "../../model/http/ingress.ts";
 import type { RequiredCertificate } from "../../model/http/required-certificates.ts";
 import { getRetryTime } from "./backoff.ts";
-import { Budget, historyMs } from "./budget.ts";
+import { Budget, getIssuanceKind, historyMs } from "./budget.ts";
 import { type Diagnosis, diagnoseSettings } from "./diagnosis.ts";
 import { getRenewalTime } from "./renewal.ts";
+import type { OwnedCertificate } from "./required.ts";
 import { type CertificateState, getDirectory, hourMs, isFromFuture, isValidating } from "./state.ts";
 
 export interface PlanInput {
   readonly now: number;
   readonly ingress: Pick<Ingress, "settings" | "settingsChangedAt">;
-  readonly required: readonly RequiredCertificate[];
+  readonly required: readonly OwnedCertificate[];
   readonly rows: readonly CertificateState[];
   /**
    * True after a cluster backup is restored, until the user runs `skein swarm resume`. The original cluster may still
@@ -26,11 +28,13 @@ export interface PlanInput {
 export interface Job {
   readonly kind: "order" | "check-renewal" | "remove-record";
   readonly row: CertificateState;
+  /** See `getQuotaOwner`. Empty if no route uses the certificate. */
+  readonly owner: string;
 }
 
 export interface CertificatePlan {
   readonly jobs: readonly Job[];
-  /** The certificates that the internal CA must issue. */
+  /** The certificates that the internal CA must issue. In this list and in `saved`, the stacks take turns. */
   readonly internal: readonly RequiredCertificate[];
   readonly saved: readonly CertificateState[];
   readonly removed: readonly string[];
@@ -41,6 +45,8 @@ export interface CertificatePlan {
 }
 
 export const maxJobs = 16;
+/** The number of job slots that only renewals can use. */
+export const renewalReserve = 4;
 /**
  * The maximum number of concurrent retry and maintenance jobs. It is lower than `maxJobs`, so that failing hosts cannot
  * delay certificates for new hosts.
@@ -61,6 +67,8 @@ class Planner {
   readonly #input: PlanInput;
   readonly #directory: string;
   readonly #budget: Budget;
+  /** The owner of each required certificate, by ID. */
+  readonly #owners: ReadonlyMap<string, string>;
   readonly #candidates: Job[] = [];
   readonly #internalCertificates: RequiredCertificate[] = [];
   readonly #certificatesToSave: CertificateState[] = [];
@@ -70,16 +78,17 @@ class Planner {
   constructor(input: PlanInput) {
     this.#input = input;
     this.#directory = getDirectory(input.ingress.settings);
-    this.#budget = new Budget(input.rows, this.#directory, input.now);
+    this.#budget = new Budget(input.rows, input.required, this.#directory, input.now);
+    this.#owners = new Map(input.required.map(({ id, owner }) => [id, owner]));
   }
 
   plan(): CertificatePlan {
     const { rows, required, running } = this.#input;
     const unusedCertificates = new Map(rows.map((row) => [row.id, row]));
-    for (const [id, { kind, row }] of running)
-      if (kind === "order") this.#budget.reserve(unusedCertificates.get(id) ?? row);
-    for (const certificate of required) {
-      const row: CertificateState = unusedCertificates.get(certificate.id) ?? certificate;
+    for (const [id, { kind, row, owner }] of running)
+      if (kind === "order") this.#budget.reserve(unusedCertificates.get(id) ?? row, owner);
+    for (const { id, issuer, host } of required) {
+      const row: CertificateState = unusedCertificates.get(id) ?? { id, issuer, host };
       unusedCertificates.delete(row.id);
       if (row.issuer === "internal") this.#planInternalCertificate(row);
       else if (!running.has(row.id)) this.#planAcmeCertificate(row);
@@ -88,8 +97,8 @@ class Planner {
     const jobs = this.#selectJobs();
     return {
       jobs,
-      internal: this.#internalCertificates,
-      saved: this.#certificatesToSave,
+      internal: takeTurns(this.#internalCertificates, (row) => this.#getOwner(row)),
+      saved: takeTurns(this.#certificatesToSave, (row) => this.#getOwner(row)),
       removed: this.#idsToRemove,
       wakeAt: this.#wakeAt,
     };
@@ -117,14 +126,14 @@ class Planner {
       this.#certificatesToSave.push(rest);
     } else if (!isSuspended && !this.#planRecordRemoval(row)) {
       const { checkedAt = 0, checkAt = 0 } = row.renewal ?? {};
-      if (isFromFuture(checkedAt, now) || this.#isDue(checkAt)) this.#candidates.push({ kind: "check-renewal", row });
+      if (isFromFuture(checkedAt, now) || this.#isDue(checkAt)) this.#addCandidate("check-renewal", row);
     }
   }
 
   #planOrder(row: CertificateState): void {
-    const limit = this.#budget.findExhausted(row);
+    const limit = this.#budget.findExhausted(row, this.#getOwner(row));
     if (limit === undefined) {
-      this.#candidates.push({ kind: "order", row });
+      this.#addCandidate("order", row);
       return;
     }
     this.#isDue(limit.until);
@@ -155,7 +164,7 @@ class Planner {
     const { challengeRecord } = row;
     const isDue =
       challengeRecord !== undefined && !this.#input.isSuspended && this.#isDue(challengeRecord.retryAt ?? 0);
-    if (isDue) this.#candidates.push({ kind: "remove-record", row });
+    if (isDue) this.#addCandidate("remove-record", row);
     return isDue;
   }
 
@@ -165,24 +174,53 @@ class Planner {
     if (!isStored) this.#certificatesToSave.push({ ...row, failure });
   }
 
+  #addCandidate(kind: Job["kind"], row: CertificateState): void {
+    this.#candidates.push({ kind, row, owner: this.#getOwner(row) });
+  }
+
+  #getOwner({ id }: Pick<CertificateState, "id">): string {
+    return this.#owners.get(id) ?? "";
+  }
+
   /** Selects the jobs to start now. Jobs beyond the concurrency limits are reconsidered when a running job finishes. */
   #selectJobs(): readonly Job[] {
     const running = [...this.#input.running.values()];
-    let freeJobSlots = maxJobs - running.length;
-    let freeBackgroundSlots = maxBackgroundJobs - running.filter(isBackground).length;
-    const jobs: Job[] = [];
+    const usedSlots = new Map<string, number>();
+    const occupySlots = (job: Job): void => {
+      for (const [pool] of this.#listSlotPools(job)) addToCount(usedSlots, pool, 1);
+    };
+    running.forEach(occupySlots);
     const byPriority = (left: Job, right: Job): number =>
       Number(isBackground(left)) - Number(isBackground(right)) ||
-      (left.row.backoff?.retryAt ?? 0) - (right.row.backoff?.retryAt ?? 0);
-    for (const job of this.#candidates.toSorted(byPriority)) {
-      if (freeJobSlots <= 0 || (isBackground(job) && freeBackgroundSlots <= 0)) break;
-      if (job.kind === "order" && !this.#budget.canReserve(job.row)) continue;
-      if (job.kind === "order") this.#budget.reserve(job.row);
-      freeJobSlots -= 1;
-      freeBackgroundSlots -= Number(isBackground(job));
+      Number(this.#isRenewal(right)) - Number(this.#isRenewal(left));
+    const longestWaitingFirst = this.#candidates.toSorted(
+      (left, right) => byPriority(left, right) || (left.row.backoff?.retryAt ?? 0) - (right.row.backoff?.retryAt ?? 0),
+    );
+    // The running jobs count as turns, so that a free slot goes to the stack with the fewest jobs.
+    const queue = takeTurns([...running, ...longestWaitingFirst], ({ owner }) => owner)
+      .filter(({ row }) => !this.#input.running.has(row.id))
+      .sort(byPriority);
+    const jobs: Job[] = [];
+    for (const job of queue) {
+      if (this.#listSlotPools(job).some(([pool, size]) => (usedSlots.get(pool) ?? 0) >= size)) continue;
+      if (job.kind === "order" && !this.#budget.canReserve(job.row, job.owner)) continue;
+      if (job.kind === "order") this.#budget.reserve(job.row, job.owner);
+      occupySlots(job);
       jobs.push(job);
     }
     return jobs;
+  }
+
+  /** Returns the pools from which the job needs a slot, with their sizes. One stack gets at most half of each pool. */
+  #listSlotPools(job: Job): readonly (readonly [name: string, size: number])[] {
+    const pools: [string, number][] = [["all", maxJobs]];
+    if (isBackground(job)) pools.push(["background", maxBackgroundJobs]);
+    if (!this.#isRenewal(job)) pools.push(["unreserved", maxJobs - renewalReserve]);
+    return [...pools, ...pools.map(([name, size]) => [`${name}/${job.owner}`, size / 2] as const)];
+  }
+
+  #isRenewal({ kind, row }: Job): boolean {
+    return kind === "order" && getIssuanceKind(row, this.#directory) === "renewal";
   }
 
   /** Whether the time has been reached. If not, schedules a wake-up for that time. */
@@ -194,4 +232,18 @@ class Planner {
 
 function isBackground({ kind, row }: Job): boolean {
   return kind !== "order" || row.backoff !== undefined;
+}
+
+/** Returns the first item of each owner, then the second item of each owner, and so on. */
+function takeTurns<Item>(items: readonly Item[], getOwner: (item: Item) => string): Item[] {
+  const counts = new Map<string, number>();
+  const turns: Item[][] = [];
+  for (const item of items) {
+    const owner = getOwner(item);
+    const turn = counts.get(owner) ?? 0;
+    counts.set(owner, turn + 1);
+    turns[turn] ??= [];
+    turns[turn].push(item);
+  }
+  return turns.flat();
 }

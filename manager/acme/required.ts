@@ -1,13 +1,24 @@
 import type { Change, View } from "../../model/cluster/view.ts";
+import { getQuotaOwner } from "../../model/http/quota.ts";
 import { listRequiredCertificates, type RequiredCertificate } from "../../model/http/required-certificates.ts";
 import type { HttpRoute } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Service } from "../../model/service/service.ts";
 
+export interface OwnedCertificate extends RequiredCertificate {
+  /** See `getQuotaOwner`. */
+  readonly owner: string;
+}
+
 /** Returns the certificates that the routes of all services require. Several services may share a host. */
-export function listClusterCertificates(view: View): readonly RequiredCertificate[] {
-  const all = [...view.services()].flatMap((service) => listRequiredCertificates(view, getRoutes(service)));
-  return [...new Map(all.map((required) => [required.id, required])).values()];
+export function listClusterCertificates(view: View): readonly OwnedCertificate[] {
+  const certificates = new Map<string, OwnedCertificate>();
+  for (const service of view.services()) {
+    const owner = getQuotaOwner(service.spec);
+    for (const { id, issuer, host } of listRequiredCertificates(view, getRoutes(service)))
+      certificates.set(id, { id, issuer, host, owner });
+  }
+  return [...certificates.values()];
 }
 
 /**

@@ -56,6 +56,8 @@ export interface CertificateAttempt {
   readonly kind: AttemptKind;
   readonly directory: string;
   readonly at: number;
+  /** The stack whose share of the rate limits the request used. See `getQuotaOwner`. */
+  readonly owner?: string;
 }
 
 export interface OrderBackoff {

@@ -179,10 +179,11 @@ export class AcmeClient {
     const jwk = getJwk(key);
     const contact = email === undefined ? [] : [`mailto:${email}`];
     // Look up the existing account before creating one, because many CAs accept an external account binding key only
-    // once.
-    const response = await this.#postWithIdentity({ jwk }, url, { onlyReturnExisting: true }).catch(
+    // once. Some CAs reject even this lookup if it has no contact or no binding.
+    const response = await this.#postWithIdentity({ jwk }, url, { onlyReturnExisting: true, contact }).catch(
       (error: unknown) => {
-        if (!hasProblemType(error, "accountDoesNotExist")) throw error;
+        if (!hasProblemType(error, "accountDoesNotExist") && !hasProblemType(error, "externalAccountRequired"))
+          throw error;
         const externalAccount = getExternalAccount();
         const externalAccountBinding =
           externalAccount && signWithHmac(externalAccount.hmacKey, { kid: externalAccount.keyId, url }, jwk);

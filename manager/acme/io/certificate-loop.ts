@@ -30,6 +30,9 @@ const commitRetryMs = 5_000;
  * blocking the leader for long.
  */
 const maxBatchSize = 25;
+/** The delay between two batches, as a multiple of the time that the first batch took. */
+const backlogDelayFactor = 4;
+const maxBacklogDelayMs = 1_000;
 
 /**
  * Executes the certificate plan on the leader. All progress is stored in the cluster state, so a new leader can
@@ -69,9 +72,14 @@ export class CertificateLoop {
     let wakeAt = never;
     try {
       while (!signal.aborted) {
+        const startedAt = clock.monotonic();
         const plan = this.#plan();
         wakeAt = plan.wakeAt;
-        if (!(await this.#execute(plan))) break;
+        const hasChanged = await this.#execute(plan);
+        // While one stack has a backlog, leave most of the leader's time to API requests and to the other stacks.
+        if (Math.max(plan.internal.length, plan.saved.length) > maxBatchSize)
+          await wait(Math.min(backlogDelayFactor * (clock.monotonic() - startedAt), maxBacklogDelayMs), signal);
+        if (!hasChanged) break;
       }
     } catch (error) {
       if (!signal.aborted) log("failed to update certificates; retrying", { error: getErrorMessage(error) });
@@ -154,8 +162,8 @@ export class CertificateLoop {
   }
 }
 
-function runJob({ kind, row }: Job, context: JobContext): Promise<void> {
+function runJob({ kind, row, owner }: Job, context: JobContext): Promise<void> {
   const writer = new CertificateWriter(context, row);
-  if (kind === "order") return new OrderJob(context, writer).run();
+  if (kind === "order") return new OrderJob(context, writer, owner).run();
   return kind === "check-renewal" ? checkRenewal(context, writer) : removeChallenge(context, writer);
 }

@@ -87,6 +87,7 @@ describe("orders", () => {
     expectIssued();
     expect(ca.listOrders(host)).toHaveLength(1);
     expect(cluster.getRow(host).attempts?.map(({ kind }) => kind)).toEqual(["order", "issuance"]);
+    expect(cluster.getRow(host).attempts?.[0].owner).toBe(`service ${host.replaceAll(".", "-")}`);
     expect(cluster.logs.join()).not.toContain("PRIVATE KEY");
   });
 
@@ -388,5 +389,36 @@ describe("diagnoses", () => {
     }
     expect(blocked.listOrders(host)).toHaveLength(4);
     expect(cluster.getRow(host).failure?.code).toBe("port-closed");
+  });
+});
+
+describe("other CAs", () => {
+  test("registers when the CA rejects the account lookup because it has no external account binding", async () => {
+    let requests = 0;
+    ca.intercept = async (path, forward) =>
+      path === "/sign-me-up" && ++requests === 1 ? problem(400, "externalAccountRequired") : forward();
+    await deploy();
+    expectIssued();
+  });
+
+  test("reports a failed validation that leaves the authorization pending, and continues the same order", async () => {
+    ca.intercept = async (path, forward) => {
+      if (path.startsWith("/chalZ/")) return { status: 200, body: "{}" };
+      const reply = await forward();
+      if (!path.startsWith("/authZ/")) return reply;
+      const { challenges, ...authorization } = JSON.parse(reply.body);
+      const error = { type: "urn:ietf:params:acme:error:connection", detail: "no route" };
+      const failed = challenges.map((challenge: object) => ({ ...challenge, error }));
+      return { ...reply, body: JSON.stringify({ ...authorization, challenges: failed }) };
+    };
+    await deploy();
+    expect(cluster.getRow(host).failure).toMatchObject({
+      code: "port-closed",
+      message: expect.stringContaining("no route"),
+    });
+    ca.intercept = undefined;
+    await retry();
+    expectIssued();
+    expect(ca.listOrders(host)).toHaveLength(1);
   });
 });

@@ -25,15 +25,17 @@ export class OrderJob {
   readonly #context: JobContext;
   readonly #writer: CertificateWriter;
   readonly #host: string;
+  readonly #owner: string;
   readonly #directory: string;
   readonly #challengeType: ChallengeType;
   /** The diagnosis from Skein's own check of the challenge, if that check failed. */
   #selfCheckFailure: Diagnosis | undefined;
 
-  constructor(context: JobContext, writer: CertificateWriter) {
+  constructor(context: JobContext, writer: CertificateWriter, owner: string) {
     this.#context = context;
     this.#writer = writer;
     this.#host = writer.row.host;
+    this.#owner = owner;
     this.#directory = getDirectory(context.ingress.settings);
     this.#challengeType = getChallengeType(this.#host, context.ingress.settings);
   }
@@ -121,12 +123,12 @@ export class OrderJob {
       await this.#startValidation(authorization, read);
       authorization = await poll(this.#context, {
         read,
-        isDone: ({ status }) => status !== "pending",
+        isDone: (current) => current.status !== "pending" || this.#findChallenge(current)?.problem !== undefined,
         getRetryAfterMs: ({ retryAfterMs }) => retryAfterMs,
         timeoutMs: tuning.caTimeoutMs,
       });
     }
-    if (authorization.status === "pending") throw new OrderFailureError(this.#describeDelay(authorization));
+    if (authorization.status === "pending") throw new OrderFailureError(this.#explainPending(authorization));
     if (authorization.status !== "valid") throw new OrderFailureError(this.#explainValidation(authorization));
   }
 
@@ -179,7 +181,8 @@ export class OrderJob {
 
   #saveAttempt(kind: AttemptKind, order: PendingOrder): Promise<void> {
     const { row } = this.#writer;
-    const attempts = addAttempt(row, { kind, directory: this.#directory, at: this.#context.clock.now() });
+    const at = this.#context.clock.now();
+    const attempts = addAttempt(row, { kind, directory: this.#directory, at, owner: this.#owner });
     return this.#writer.save({ ...row, attempts, order: { ...order, recorded: [...order.recorded, kind] } });
   }
 
@@ -214,6 +217,17 @@ export class OrderJob {
       isProbeFailing,
       ...diagnoseValidation(this.#host, this.#challengeType, problem, this.#selfCheckFailure),
     };
+  }
+
+  /**
+   * Some CAs, such as step-ca, record a failed validation in the challenge but leave the authorization pending. The order
+   * then remains usable, and the next attempt requests the validation again.
+   */
+  #explainPending(authorization: Authorization): OrderFailure {
+    const problem = this.#findChallenge(authorization)?.problem;
+    if (problem === undefined) return this.#describeDelay(authorization);
+    const diagnosis = diagnoseValidation(this.#host, this.#challengeType, problem, this.#selfCheckFailure);
+    return { kind: "error", retryAfterMs: authorization.retryAfterMs, ...diagnosis };
   }
 
   #describeDelay({ retryAfterMs }: Order | Authorization): OrderFailure {
