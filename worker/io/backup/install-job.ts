@@ -8,15 +8,16 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { ignoreMissingFile } from "../state/journal.ts";
 import type { JobContext, JobResult } from "./context.ts";
+import { applyCopy, hasOwnDisk, requireNoNestedMounts, undoCopy } from "./restore-copy.ts";
 import type { DirectorySwap, InstallRecord } from "./store.ts";
 import { getMountPoint } from "./volume.ts";
 
 const retryMs = 5_000;
 
 /**
- * Moves restored data into the service's volumes by renaming directories. The planned renames are saved to disk first,
- * so that skeind can finish them after a restart. The operation is all-or-nothing: the job ends only when all volumes
- * have the new data, or all volumes have their old data again.
+ * Moves restored data into the service's volumes by renaming directories, or by copying if a volume has its own
+ * disk. The plan is saved to disk first, so that skeind can finish it after a restart. The operation is
+ * all-or-nothing: the job ends only when all volumes have the new data, or all volumes have their old data again.
  */
 export async function installVolumes(
   id: string,
@@ -31,13 +32,14 @@ export async function installVolumes(
     try {
       store.installs.set(id, record);
       await store.save();
-      await applySwaps(record);
+      await applySwaps(record, signal);
       return { previousVolumes: record.previousVolumes };
     } catch (error) {
+      signal.throwIfAborted(); // The saved plan is finished later.
       failure = error;
     }
     try {
-      for (const swap of record.swaps) await undoSwap(swap);
+      for (const swap of record.swaps) await (swap.copy === undefined ? undoRenames(swap) : undoCopy(swap, signal));
       // Delete the saved plan before reporting the failure. Otherwise skeind could still apply the plan after a
       // restart.
       store.installs.delete(id);
@@ -53,24 +55,28 @@ export async function installVolumes(
   }
 }
 
-/** Finishes the renames of an interrupted job. */
-export async function resumeRenames(record: InstallRecord): Promise<void> {
-  await applySwaps(record);
+/**
+ * Finishes the renames of an interrupted job. A copy can take long and would delay the start of skeind, so the job
+ * repeats its copies when it runs again.
+ */
+export async function resumeRenames({ swaps }: InstallRecord): Promise<void> {
+  for (const swap of swaps) if (swap.copy === undefined) await applyRenames(swap);
+}
+
+/** Puts the restored data into all volumes. Can be repeated after an interruption. */
+export async function applySwaps({ swaps }: InstallRecord, signal: AbortSignal): Promise<void> {
+  for (const swap of swaps) await (swap.copy === undefined ? applyRenames(swap) : applyCopy(swap, signal));
 }
 
 /** Performs the planned directory renames, skipping any that have already been done. */
-export async function applySwaps({ swaps }: InstallRecord, signal?: AbortSignal): Promise<void> {
-  signal?.throwIfAborted();
-  for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
-    if ((await readInode(current)) !== stagedInode) {
-      if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer contains the restored data`);
-      if (previous !== undefined && (await readInode(current)) === currentInode) await renameDurably(current, previous);
-      await renameDurably(staged, current);
-    }
-  }
+async function applyRenames({ current, currentInode, staged, stagedInode, previous }: DirectorySwap): Promise<void> {
+  if ((await readInode(current)) === stagedInode) return;
+  if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer contains the restored data`);
+  if (previous !== undefined && (await readInode(current)) === currentInode) await renameDurably(current, previous);
+  await renameDurably(staged, current);
 }
 
-async function undoSwap({ current, currentInode, staged, stagedInode, previous }: DirectorySwap): Promise<void> {
+async function undoRenames({ current, currentInode, staged, stagedInode, previous }: DirectorySwap): Promise<void> {
   if ((await readInode(current)) === stagedInode) await renameDurably(current, staged);
   if (previous === undefined) await mkdir(current, { recursive: true });
   else if ((await readInode(previous)) === currentInode) await renameDurably(previous, current);
@@ -94,10 +100,12 @@ async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Prom
     for (const { name, stagingName, previousName } of volumes) {
       const staged = await ensureUnused(stagingName, false);
       const current = await ensureUnused(name, true);
+      await requireNoNestedMounts(name, current);
       const previous = (await isEmpty(current)) ? undefined : await ensureUnused(previousName, true);
       if (previous !== undefined) previousVolumes.push(previousName);
       const [stagedInode = "", currentInode = ""] = await Promise.all([staged, current].map(readInode));
-      swaps.push({ current, currentInode, staged, stagedInode, ...(previous !== undefined && { previous }) });
+      const swap = { current, currentInode, staged, stagedInode, ...(previous !== undefined && { previous }) };
+      swaps.push((await hasOwnDisk(current)) ? { ...swap, copy: await planCopy(previous) } : swap);
     }
   } catch (error) {
     await removeCreatedVolumes(engine, createdVolumes);
@@ -106,8 +114,12 @@ async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Prom
   return { swaps, previousVolumes, createdVolumes };
 }
 
+async function planCopy(previous: string | undefined): Promise<NonNullable<DirectorySwap["copy"]>> {
+  return previous === undefined ? {} : { emptyPreviousInode: (await readInode(previous)) ?? "" };
+}
+
 /**
- * Removes the volumes that a failed job created. Errors are ignored, because these volumes are empty and the job's
+ * Removes the volumes that a failed job created. Errors are ignored, because these volumes are unused and the job's
  * original error is more important.
  */
 async function removeCreatedVolumes(engine: Engine, names: readonly string[]): Promise<void> {

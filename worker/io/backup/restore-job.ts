@@ -1,13 +1,17 @@
 import { execFile } from "node:child_process";
 import { lstat, readdir, rename } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
+import { backupLabel } from "../../../model/backup/policy.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import type { Engine } from "../../engine/engine.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
 import { awaitAll, type BackupHost, type JobContext, type JobResult } from "./context.ts";
-import type { Repository } from "./restic/repository.ts";
+import type { ProgressCallback, Repository } from "./restic/repository.ts";
+import { requireNoNestedMounts, requireSpaceForCopies } from "./restore-copy.ts";
+import { DiskBudget } from "./restore-space.ts";
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
 import type { BackupStore } from "./store.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
@@ -15,35 +19,126 @@ import { getMountPoint } from "./volume.ts";
 
 /** Restores a backup into new staging volumes. If the job is retried, it starts over with empty volumes. */
 export async function restoreBackup(
-  { runId, scratchTask }: BackupJobItem,
+  item: BackupJobItem,
   job: RestoreJob,
   repository: Repository,
   context: JobContext,
 ): Promise<JobResult> {
+  const { engine, signal } = context;
+  const replaced = job.precedesInstall === true ? await findExistingVolumes(job, engine) : [];
+  for (const { name, current } of replaced) await requireNoNestedMounts(name, current);
+  const directories = await createStagingVolumes(item.runId, job, context);
+  try {
+    const [first] = directories;
+    if (first === undefined) throw new Error("the restore job has no volumes");
+    const budget = await DiskBudget.open(dirname(dirname(first)));
+    await requireSpaceForFiles(job, repository, budget);
+    const bytes = await budget.enforce(signal, (within) =>
+      fillStagingVolumes(item, job, { repository, directories, budget }, { ...context, signal: within }),
+    );
+    await requireLoadedDump(job, directories);
+    const copies = await awaitAll(
+      replaced.map(async (volume) => ({ ...volume, staged: await getMountPoint(engine, volume.stagingName) })),
+    );
+    await requireSpaceForCopies(copies, signal);
+    // Flush the restored files to disk, because restic does not flush them. Otherwise a power loss could leave the files
+    // empty after they have replaced the service's data.
+    await promisify(execFile)("sync", ["-f", ...directories], { signal });
+    return bytes === 0 ? {} : { bytes };
+  } catch (error) {
+    // Free the disk space now, because the leader may be unreachable. If this fails, the later cleanup tries again.
+    await removeStagingResources(context, context.store, item.runId).catch(() => undefined);
+    throw error;
+  }
+}
+
+async function findExistingVolumes({ volumes }: RestoreJob, engine: Engine) {
+  const found = await awaitAll(
+    volumes.map(async (volume) =>
+      (await engine.volume(volume.name)) === undefined
+        ? []
+        : [{ ...volume, current: await getMountPoint(engine, volume.name) }],
+    ),
+  );
+  return found.flat();
+}
+
+async function requireSpaceForFiles(
+  { volumes }: RestoreJob,
+  repository: Repository,
+  budget: DiskBudget,
+): Promise<void> {
+  const findShortage = async (mode: "restore-size" | "raw-data"): Promise<Error | undefined> => {
+    const total = { bytes: 0, files: 0 };
+    for (const { id } of volumes.flatMap(({ snapshot }) => snapshot ?? [])) {
+      const { bytes, files } = await repository.measure(id, mode);
+      total.bytes += bytes;
+      total.files += files;
+    }
+    return budget.findShortage(total);
+  };
+  const shortage = await findShortage("restore-size");
+  if (shortage === undefined) return;
+  // A snapshot does not record the holes in sparse files, so files may fit although their size does not. Attempt such a
+  // restore only if it can be stopped safely.
+  const mayFit = repository.keepsFilesSparse && budget.hasFullReserve && (await findShortage("raw-data")) === undefined;
+  if (!mayFit) throw shortage;
+}
+
+/** Throws if the restore command has put the data elsewhere. The service would otherwise start with an empty volume. */
+async function requireLoadedDump({ volumes, dump }: RestoreJob, directories: readonly string[]): Promise<void> {
+  for (const [index, { name }] of volumes.entries()) {
+    const directory = directories[index];
+    if (directory === undefined || dump?.volumes?.includes(name) !== true) continue;
+    const { stdout } = await promisify(execFile)("find", [directory, "-type", "f", "-print", "-quit"]);
+    if (stdout !== "") continue;
+    throw new Error(
+      `the restore command wrote no files to volume ${name}: mount the volume where the application stores its data, or set ${backupLabel.volumes} to only the volumes that the dump fills`,
+    );
+  }
+}
+
+interface Staging {
+  readonly repository: Repository;
+  readonly directories: readonly VolumeDirectory[];
+  readonly budget: DiskBudget;
+}
+
+/** Restores the files, loads the dump and runs the check command. Returns the number of restored bytes. */
+async function fillStagingVolumes(
+  { runId, scratchTask }: BackupJobItem,
+  job: RestoreJob,
+  { repository, directories, budget }: Staging,
+  context: JobContext,
+): Promise<number> {
   const { engine, signal, onProgress } = context;
-  const directories = await createStagingVolumes(runId, job, context);
   let bytes = 0;
   for (const [index, { snapshot }] of job.volumes.entries()) {
     const directory = directories[index];
     if (snapshot === undefined || directory === undefined) continue;
     const before = bytes;
-    await repository.restore(snapshot.id, directory, (restored, total) => {
+    const reportProgress: ProgressCallback = (restored, total) => {
       bytes = before + restored;
       onProgress(bytes, total === undefined ? undefined : before + total);
-    });
+    };
+    await repository.restore(snapshot.id, directory, reportProgress, signal);
     await moveRestoredRootToMountPoint(directory);
   }
   const { dump, checkCommand } = job;
   const loadDump = async (containerId: string | undefined): Promise<void> => {
     if (dump === undefined) return;
+    const failureController = new AbortController();
     const stream = new Transform({
       transform(chunk: Buffer, _encoding, done) {
         bytes += chunk.length;
         onProgress(bytes, undefined);
-        done(null, chunk);
+        // Check before each chunk, because a fast command can write more than the reserve between two periodic checks.
+        budget.check().then(
+          () => done(null, chunk),
+          (error: unknown) => failureController.abort(error),
+        );
       },
     });
-    const failureController = new AbortController();
     const loadSignal = AbortSignal.any([signal, failureController.signal]);
     const consumeDump = async (): Promise<void> => {
       if (containerId !== undefined && dump.command !== undefined)
@@ -69,10 +164,7 @@ export async function restoreBackup(
         requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
     });
   }
-  // Flush the restored files to disk, because restic does not flush them. Otherwise a power loss could leave the files
-  // empty after they have replaced the service's data.
-  if (directories.length > 0) await promisify(execFile)("sync", ["-f", ...directories], { signal });
-  return bytes === 0 ? {} : { bytes };
+  return bytes;
 }
 
 /** Removes the temporary container and the staging volumes of a backup or restore run. */

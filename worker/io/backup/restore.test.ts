@@ -133,7 +133,7 @@ describe("restore", () => {
     expect(isEnded).toBe(false);
   });
 
-  test("isolates the temporary container from everything that the service uses", () => {
+  test("isolates the temporary container from everything that the service uses, and keeps its secrets hidden", () => {
     const { spec } = taskWith("db", {
       Labels: { "skein.pid": "host", "traefik.enable": "true" },
       Mounts: [
@@ -146,7 +146,7 @@ describe("restore", () => {
     });
     const networking = { dns: ["10.0.0.1"], attachments: [] };
     const plan = toScratchPlan(
-      { name: "db", labels: { "traefik.enable": "true" }, spec, networking, files: [] },
+      { name: "db", labels: { "traefik.enable": "true", "skein.secret-env": '["KEY"]' }, spec, networking, files: [] },
       "run",
       [staged],
     );
@@ -155,7 +155,7 @@ describe("restore", () => {
       ":/other",
       "/srv/settings:/settings",
     ]);
-    expect(plan.labels).toEqual({ "skein.staging": "run" });
+    expect(plan.labels).toEqual({ "skein.staging": "run", "skein.secret-env": '["KEY"]' });
     expect(plan.spec.ContainerSpec.Labels).not.toHaveProperty("skein.pid");
   });
 });

@@ -3,6 +3,7 @@ import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { StagedVolume } from "../../../model/backup/job.ts";
 import { ipcLabel, pidLabel } from "../../../model/labels/container.ts";
+import { secretEnvLabel } from "../../../model/service/secret-env.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
@@ -90,10 +91,12 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
     return ReadOnly === true && !/\.(sock|view)$/.test(Source) ? [mount] : [];
   };
   const { [pidLabel]: _pid, [ipcLabel]: _ipc, ...containerOptions } = Labels;
+  const secretEnvNames = plan.labels[secretEnvLabel];
   const { LogDriver: _logDriver, ...spec } = plan.spec;
   return {
     name: getScratchName(runId),
-    labels: { [stagingLabel]: runId },
+    // The API hides the values of the environment variables that this label names.
+    labels: { [stagingLabel]: runId, ...(secretEnvNames !== undefined && { [secretEnvLabel]: secretEnvNames }) },
     spec: {
       ...spec,
       ContainerSpec: { ...container, Labels: containerOptions, Mounts: Mounts.flatMap(toScratchMounts) },

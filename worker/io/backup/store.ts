@@ -17,6 +17,11 @@ export interface DirectorySwap {
   readonly stagedInode: string;
   /** The directory to which the volume's old data is moved. Absent if the volume was empty. */
   readonly previous?: string;
+  /**
+   * Set if the volume has its own disk, so that the data must be copied. The old data has been saved once `previous` has
+   * an inode number other than `emptyPreviousInode`.
+   */
+  readonly copy?: { readonly emptyPreviousInode?: string };
 }
 
 export interface InstallRecord {
