@@ -42,12 +42,9 @@ export class EngineRouter {
    * use the container.
    */
   async resolveTarget(url: string, caller: Caller, signal: AbortSignal): Promise<EngineTarget> {
-    if (caller.role === "admin") return await this.#resolveTarget(url, signal);
-    return await restrictTarget(
-      await this.#resolveTarget(normalizeUrl(url), signal),
-      this.#getVisibleObjects(caller),
-      signal,
-    );
+    const objects = this.#getVisibleObjects(caller);
+    if (caller.role === "admin") return await this.#resolveTarget(url, objects, signal);
+    return await restrictTarget(await this.#resolveTarget(normalizeUrl(url), objects, signal), objects, signal);
   }
 
   /** Returns the local engine, restricted to the caller's permissions. */
@@ -60,7 +57,7 @@ export class EngineRouter {
     return new VisibleObjects(caller, () => this.#context.node.appliedRows());
   }
 
-  async #resolveTarget(url: string, signal: AbortSignal): Promise<EngineTarget> {
+  async #resolveTarget(url: string, objects: VisibleObjects, signal: AbortSignal): Promise<EngineTarget> {
     const local = { engine: this.#context.engine, url };
     const [, version = "", noun, key = "", rest = ""] = targetUrlPattern.exec(url) ?? [];
     if (noun === undefined) return local;
@@ -81,6 +78,8 @@ export class EngineRouter {
     ];
     if (clusterResult.unreachableError !== undefined) throw clusterResult.unreachableError;
     if (clusterResult.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
+    // Treat another stack's task like a task that does not exist. An error from its node would reveal the task.
+    if (!objects.hasTask(asString(getField(clusterResult.value, "TaskID")))) return local;
     const containerTarget = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
     // The container may still be on this node. That happens if the client used a task name, which Docker Engine does
     // not recognize.

@@ -48,6 +48,10 @@ export class VisibleObjects {
     return this.#rows()?.network(asId(id));
   }
 
+  hasTask(id: string): boolean {
+    return this.hasContainer({ [taskLabel]: id });
+  }
+
   hasContainer(labels: Labels): boolean {
     if (!this.hasHiddenObjects) return true;
     if (labels[taskLabel] === undefined) return false; // A container without a task label is a standalone container.

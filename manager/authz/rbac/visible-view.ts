@@ -20,6 +20,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { coversStack, toVisibleImage } from "./images.ts";
 import { redactAllButCertificate, toPublicCertificate, toPublicIngress } from "./redact-ingress.ts";
+import { redactRunErrors, redactScheduleErrors, redactTaskError } from "./redact-messages.ts";
 import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
 import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
 
@@ -135,10 +136,16 @@ export class VisibleView implements View {
   }
   backupTarget: View["backupTarget"] = (name) => toArray(this.#all.backupTarget(name)).map(withoutCredentials)[0];
   backupTargets: View["backupTargets"] = () => [...this.#all.backupTargets()].map(withoutCredentials);
-  backupSchedule: View["backupSchedule"] = (id) =>
-    toArray(this.#all.backupSchedule(id)).find((row) => isVisible(this.#permissions, "backupSchedule", row));
-  backupRuns: View["backupRuns"] = () =>
-    [...this.#all.backupRuns()].filter((row) => isVisible(this.#permissions, "backupRun", row));
+  backupSchedule: View["backupSchedule"] = (id) => {
+    const [row, { stacks }] = [this.#all.backupSchedule(id), this.#permissions];
+    if (row === undefined || !isVisible(this.#permissions, "backupSchedule", row)) return undefined;
+    return stacks === undefined ? row : redactScheduleErrors(stacks, row);
+  };
+  backupRuns: View["backupRuns"] = () => {
+    const { stacks } = this.#permissions;
+    const rows = [...this.#all.backupRuns()].filter((row) => isVisible(this.#permissions, "backupRun", row));
+    return stacks === undefined ? rows : rows.map((row) => redactRunErrors(stacks, row));
+  };
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }
@@ -175,8 +182,10 @@ export class VisibleView implements View {
       : withVisibleAuthors(this.#permissions, visibleService);
   }
 
-  #task(row: Task | undefined): Task | undefined {
-    if (row === undefined || !isVisible(this.#permissions, "task", row)) return undefined;
+  #task(stored: Task | undefined): Task | undefined {
+    if (stored === undefined || !isVisible(this.#permissions, "task", stored)) return undefined;
+    const { stacks } = this.#permissions;
+    const row = stacks === undefined ? stored : redactTaskError(stacks, stored);
     if (this.#permissions.role === "view") return redactTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
