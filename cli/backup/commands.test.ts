@@ -103,6 +103,22 @@ test("`service recover` shows the backup's age, and then restores the displayed 
   ]);
 });
 
+test("`backup restore` succeeds while a failed release command holds an update", async () => {
+  const Spec = { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} };
+  const UpdateStatus = { State: "paused", Phase: "release_failed", StartedAt: "2026-03-01T11:00:00Z" };
+  const service = { ID: "s1", Spec, PreviousSpec: Spec, UpdateStatus };
+  respond({
+    restore: { Runs: ["r1"], Plan, Warnings: [] },
+    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
+    "services/db": service,
+    services: [service],
+    tasks: [{ ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "running" } }],
+  });
+  const outcome = await skein(["backup", "restore", "db"], { host: stub.host, directory });
+  expect(outcome).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(outcome.stdout).toMatch(/The backup contains volume data\.\nThe restore replaces data on w2/);
+});
+
 test("`backup ls` shows a service's backups, or the status of all services", async () => {
   respond({
     snapshots: [backup],

@@ -13,7 +13,8 @@ export const list = command({
   usage: listUsage,
   summary: "List backups",
   about:
-    "List the complete backups of a service or of the cluster state, newest first. The list is read from the backup target. " +
+    "List the complete backups of a service or of the cluster state, newest first. The list is read from the backup target, " +
+    "so you can also list the backups of a service that was removed. " +
     "Without arguments, list each service that has backups enabled, with its last good backup and any problems.",
   examples: [
     ["skein backup ls", "Check that all backups are recent"],

@@ -8,11 +8,11 @@ import { waitForServices } from "../service/wait.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
 import { optionalField } from "../text/strings.ts";
 import { backupFlags, startRuns, toRunRequest } from "./run.ts";
-import { runFlags, waitForRuns } from "./wait.ts";
+import { printWarnings, runFlags, waitForRuns } from "./wait.ts";
 
 const restoreFlags = {
   ...backupFlags,
-  "dry-run": boolFlag("Show the selected backup and its age without restoring it"),
+  "dry-run": boolFlag("Show the selected backup, its age and the volumes that it replaces, without restoring it"),
   yes: boolFlag("Do not prompt for confirmation", "y"),
   ...runFlags,
 };
@@ -22,13 +22,14 @@ export const restore = command({
   summary: "Restore a service's volumes from a backup",
   about:
     "Restore a backup into new volumes while the service keeps running. Then stop the task, switch it to the restored data, and " +
-    "start it again. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them.",
+    "start it again. Volumes that are not in the backup are not changed. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them.",
   examples: [
     ["skein backup restore shop_db", "Restore the newest backup"],
     [
       "skein backup restore --backup k3v9 shop_db",
       "Restore a specific backup, using an ID from 'skein backup ls shop_db'",
     ],
+    ["skein backup restore --from shop_db shop_postgres", "Restore a backup from before the service was renamed"],
   ],
   next: "check the data, and then remove the previous volumes with 'docker volume rm' on their node",
   flags: restoreFlags,
@@ -77,6 +78,9 @@ async function restoreService(
   const { api, terminal } = context;
   const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
   if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
+  // An older leader ignores the field, and selects one of the service's own backups.
+  if (request.From !== undefined && plan.Backup.Service !== request.From)
+    throw new CliError("the managers do not support --from: upgrade Skein on the managers");
   const needsConfirmation = terminal.isInteractive && process.stdin.isTTY && values.yes !== true;
   const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
@@ -87,17 +91,21 @@ async function restoreService(
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);
   if (exitCode !== 0 || values.detach === true) return exitCode;
-  const { ID, UpdateStatus } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
-  return await waitForServices(context, [{ id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt }], {
-    quiet: values.quiet,
-    skipsMonitor: true,
-  });
+  const { ID, UpdateStatus, PreviousSpec } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
+  if (UpdateStatus?.Phase !== undefined && PreviousSpec === undefined) {
+    printWarnings(context, [`service ${service} starts only after its release command has succeeded`]);
+    return 0;
+  }
+  // The result of an update is not the result of the restore, so wait only for the replicas.
+  const target = { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true };
+  return await waitForServices(context, [target], { quiet: values.quiet, skipsMonitor: true });
 }
 
 function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNullable<RunResponse["Plan"]>): string {
   const age = formatApproximateDuration(AgeSeconds * 1_000).toLowerCase();
   const lines = [
     `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`,
+    `The backup contains ${Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.`,
     `The restore replaces ${Volumes.join(", ")} on ${Hostname}. Changes made after the backup will be missing from the restored data.`,
     ...(Abandons.length === 0
       ? []

@@ -8,6 +8,7 @@ import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 /** The flags that select a stored backup. */
 export const backupFlags = {
   backup: stringFlag("ID of the backup, or a unique prefix (default: the newest backup)"),
+  from: stringFlag("Use the backups of another service, such as one that was renamed or removed"),
   slot: uintFlag("Replica number, if the service has more than one replica"),
   target: stringFlag("Backup target to read from (default: the target in the service's labels)"),
 };
@@ -55,7 +56,8 @@ export const verify = command({
   summary: "Test a backup by restoring it into scratch volumes",
   about:
     "Restore a backup into scratch volumes. If the service has the label skein.backup.verify-command, start a copy of the " +
-    "service with these volumes and no network access, and run the command in it. The service and its data are not affected.",
+    "service with these volumes and no network access, and run the command in it. The service and its data are not affected. " +
+    "The verification fails if the node has no disk space for a second copy of the data.",
   examples: [
     ["skein backup verify shop_db", "Verify the newest backup"],
     ["skein backup verify --backup k3v9 shop_db", "Verify an older backup"],
@@ -87,11 +89,13 @@ export const cancel = command({
 
 export function toRunRequest(values: {
   readonly backup: string | undefined;
+  readonly from: string | undefined;
   readonly slot: number | undefined;
   readonly target: string | undefined;
 }): RunRequest {
   return {
     ...optionalField("Backup", values.backup),
+    ...optionalField("From", values.from),
     ...optionalField("Slot", values.slot),
     ...optionalField("Target", values.target),
   };

@@ -5,7 +5,10 @@ import { backupLabel, getBackupPolicy } from "../../model/backup/policy.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../model/backup/stored-backup.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isLive } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
@@ -54,8 +57,11 @@ export function planRestoreJob(
       `service ${service.spec.Name} mounts none of the volumes in backup ${backup.id} (${names})`,
     );
   }
+  const dumpSources = dump === undefined ? [] : findDumpSources(service.spec);
+  if (dumpSources === undefined && kind === "restore") throw createRestoreError(describeAmbiguousDump(service.spec));
   const isRestored = (volume: ReplicaVolume): boolean =>
-    dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
+    parts.has(volume) || (dumpSources?.includes(volume.source) ?? true);
+  const dumpVolumes = mountedVolumes.filter(({ source }) => dumpSources?.includes(source)).map(({ name }) => name);
   // An in-place restore changes only the volumes that are in the backup. A recovery on another node and a verification
   // in a scratch container both start with no volumes, so they must create every mounted volume.
   const volumes = (kind === "restore" ? mountedVolumes.filter(isRestored) : mountedVolumes).map((volume) => {
@@ -69,16 +75,48 @@ export function planRestoreJob(
     job: {
       kind: "restore",
       volumes,
-      ...(dump && { dump: { snapshot: dump, ...(command !== undefined && { command }) } }),
+      ...(dump && { dump: { snapshot: dump, ...(command !== undefined && { command, volumes: dumpVolumes }) } }),
+      ...(kind !== "verify" && { precedesInstall: true }),
       ...(checkCommand !== undefined && { checkCommand }),
     },
     warnings: [
+      ...(dumpSources === undefined
+        ? [
+            `the backup contains only a dump, so each of the volumes ${volumes.map(({ name }) => name).join(", ")} starts empty unless the restore command fills it`,
+          ]
+        : []),
       ...mountedVolumes
         .filter((volume) => !isRestored(volume))
         .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
       ...unusedParts.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
     ],
   };
+}
+
+export function isDump({ parts }: StoredBackup): boolean {
+  return parts.some(({ volume }) => volume === undefined);
+}
+
+/**
+ * Returns the mount sources of the volumes that a dump replaces, or undefined if the user has to name them. A dump does
+ * not record which volumes it came from, and a wrong guess would empty a volume whose files are in no backup.
+ */
+export function findDumpSources(spec: ServiceSpec): readonly string[] | undefined {
+  if (backupLabel.volumes in spec.Labels) return getBackupPolicy(spec)?.sources;
+  const sources = listWritableSources(spec);
+  return sources.length === 1 ? sources : undefined;
+}
+
+export function describeAmbiguousDump(spec: ServiceSpec): string {
+  const fix = `run "skein service update --label-add ${backupLabel.volumes}=VOLUME ${spec.Name}", and add the setting to the compose file`;
+  return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${listWritableSources(spec).join(" or ")}): ${fix}`;
+}
+
+function listWritableSources({ TaskTemplate }: ServiceSpec): readonly string[] {
+  const { Mounts = [] } = TaskTemplate.ContainerSpec;
+  return getNodeVolumeSources(TaskTemplate).filter((source) =>
+    Mounts.some(({ Source, ReadOnly }) => Source === source && ReadOnly !== true),
+  );
 }
 
 /**
@@ -98,16 +136,47 @@ function matchParts(mountedVolumes: readonly ReplicaVolume[], { parts }: StoredB
   );
 }
 
+/**
+ * The state of a replica's data. A restore and a recovery both decide by this state, so that each of them refers the
+ * user to the other only if the other is possible.
+ */
+type DataState =
+  | { readonly kind: "available"; readonly nodeId: NodeId }
+  /** The replica has no data yet. */
+  | { readonly kind: "none" }
+  | { readonly kind: "lost"; readonly cause: string };
+
+/** Throws if the location of the data is not decided yet. */
+function getDataState(view: View, replica: Replica): DataState {
+  const location = locateReplica(view, replica);
+  if (location.kind === "anywhere") return { kind: "none" };
+  if (location.kind === "node") {
+    const { nodeId } = location;
+    const cause = `node ${getNodeName(view, nodeId)} is down`;
+    return isNodeLost(view, nodeId) ? { kind: "lost", cause } : { kind: "available", nodeId };
+  }
+  if (location.isBrief === true) throw createRestoreError(`${location.reason}: retry in a moment`);
+  const lastNodeId = findLastNode(view, replica);
+  const reachableCopies = listOwnCopies(view, replica).filter((copy) => isReachable(view, copy));
+  // Several nodes may have the data. The reason explains how to select a copy.
+  if (lastNodeId === undefined && reachableCopies.length > 0) throw createRestoreError(location.reason);
+  const nodeId = reachableCopies.find((copy) => copy.nodeId === lastNodeId)?.nodeId;
+  return nodeId === undefined ? { kind: "lost", cause: location.reason } : { kind: "available", nodeId };
+}
+
+function isReachable(view: View, copy: Volume): boolean {
+  return !isNodeLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
+}
+
 /** Returns the node that has the replica's data, or undefined if the replica has no data yet. */
 export function findRestoreNode(view: View, replica: Replica): NodeId | undefined {
-  const location = locateReplica(view, replica);
+  const state = getDataState(view, replica);
+  if (state.kind === "available") return state.nodeId;
+  if (state.kind === "none") return findLiveNode(view, replica);
   const { Name } = replica.service.spec;
-  if (location.kind === "anywhere") return findLiveNode(view, replica);
-  if (location.kind === "wait" && location.isBrief === true)
-    throw createRestoreError(`${location.reason}: retry in a moment`);
-  if (location.kind === "node" && !isNodeLost(view, location.nodeId)) return location.nodeId;
-  const cause = location.kind === "node" ? `node ${getNodeName(view, location.nodeId)} is down` : location.reason;
-  const fix = `to start it on another node, run "skein service recover ${Name} --from-backup"`;
+  // Omit the fixes in the cause, because they would suggest abandoning the data before restoring the backup.
+  const [cause] = state.cause.split("; ");
+  const fix = `to start it from a backup, run "skein service recover ${Name} --from-backup"`;
   throw createRestoreError(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
 }
 
@@ -121,38 +190,45 @@ function findLiveNode(view: View, replica: Replica): NodeId | undefined {
  * replica's data is still available, or might be.
  */
 export function findLostCopies(view: View, replica: Replica): readonly Volume[] {
+  const state = getDataState(view, replica);
+  if (state.kind !== "available") return listOwnCopies(view, replica).filter((copy) => !isReachable(view, copy));
   const { Name } = replica.service.spec;
-  const location = locateReplica(view, replica);
-  if (location.kind === "wait" && location.isBrief === true)
-    throw createRestoreError(`${location.reason}: retry in a moment`);
-  const lastNodeId = location.kind === "node" ? location.nodeId : findLastNode(view, replica);
-  const copies = listOwnCopies(view, replica, lastNodeId).filter(mayHoldLocalData);
-  const isReachable = (copy: Volume): boolean =>
-    !isNodeLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
-  const nodeId = copies.find(isReachable)?.nodeId ?? (location.kind === "node" ? location.nodeId : undefined);
-  if (nodeId === undefined || isNodeLost(view, nodeId)) return copies;
-  const subject = `the data of service ${Name} is on node ${getNodeName(view, nodeId)}`;
-  if (view.node(nodeId)?.status.state !== "ready")
+  const subject = `the data of service ${Name} is on node ${getNodeName(view, state.nodeId)}`;
+  if (view.node(state.nodeId)?.status.state !== "ready")
     throw createRestoreError(`${subject}, which is not marked as down yet: retry later`);
   throw createRestoreError(`${subject}, which is available: to replace the data, run "skein backup restore ${Name}"`);
 }
 
+/** Returns warnings about volumes that have the name of a lost volume, but that the replica did not use last. */
+export function describeUnusedCopies(view: View, replica: Replica): readonly string[] {
+  return listOwnCopies(view, replica)
+    .filter((copy) => isReachable(view, copy))
+    .map(
+      ({ name, hostname }) =>
+        `node ${hostname} also has a volume ${name}, which the recovery does not use or change: to compare the copies, run "skein volume inspect ${name}"`,
+    );
+}
+
 /**
- * Returns the volume copies that belong to this replica. Several replicas may mount the same volume name. Each replica
- * then has its own copy, on the node where that replica last ran.
+ * Returns the volume copies that may hold this replica's data. Several replicas may mount the same volume name. Each
+ * replica then has its own copy, on the node where that replica last ran.
  */
-function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
+function listOwnCopies(view: View, replica: Replica): readonly Volume[] {
+  const location = locateReplica(view, replica);
+  const lastNodeId = location.kind === "node" ? location.nodeId : findLastNode(view, replica);
   const nodeId = lastNodeId ?? ("node" as NodeId); // If the node is unknown, use a placeholder ID. Volume names that are templated with the node ID then match no copy.
   const isSingleReplica = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
   const nextSlotVolumeNames = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
   return listVolumes(view, replica, nodeId).flatMap(({ name }) =>
-    [...view.volumesNamed(name)].filter(
-      (copy) =>
-        isSingleReplica ||
-        !nextSlotVolumeNames.includes(name) ||
-        copy.nodeId === nodeId ||
-        copy.formerNodeIds?.includes(nodeId) === true,
-    ),
+    [...view.volumesNamed(name)]
+      .filter(mayHoldLocalData)
+      .filter(
+        (copy) =>
+          isSingleReplica ||
+          !nextSlotVolumeNames.includes(name) ||
+          copy.nodeId === nodeId ||
+          copy.formerNodeIds?.includes(nodeId) === true,
+      ),
   );
 }
 
@@ -172,7 +248,11 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
     if (copy?.reservedBy !== undefined) return true;
     return copy?.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available";
   });
-  return conflictingVolume && `it already has different data in volume ${conflictingVolume.name}`;
+  if (conflictingVolume === undefined) return undefined;
+  const { name } = conflictingVolume;
+  if (view.volume(volumeId(node.id, name))?.reservedBy !== undefined) return `volume ${name} is being moved to it`;
+  const fix = `after "skein volume forget ${name} --node ${getNodeName(view, node.id)}", the restore keeps that data in ${name}.before-RUN`;
+  return `it already has different data in volume ${name}: ${fix}`;
 }
 
 /**
@@ -184,6 +264,11 @@ function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, j
       (task) => isLive(task) && (task.serviceId !== replica.service.id || task.slot !== replica.slot),
     );
     if (other === undefined) continue;
+    // Do not name a service of another stack, because the caller may not have access to that stack.
+    if (other.serviceLabels[stackLabel] !== replica.service.spec.Labels[stackLabel])
+      throw createRestoreError(
+        `volume ${name} is also used by a service of another stack: find it with "skein volume inspect ${name}", and stop it`,
+      );
     const fix = `stop that service first with "skein service stop ${other.serviceName}"`;
     throw createRestoreError(`volume ${name} is also used by task ${other.serviceName}.${other.slot}: ${fix}`);
   }

@@ -1,16 +1,20 @@
 import { SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isReplica } from "../../model/release/hold.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import { locateReplica } from "./replica.ts";
 
 /**
  * Returns the slot numbers of a replicated service in ascending order. The numbers can have gaps, because scaling down
  * may remove any replica. Replicas without a task get the numbers that the planner would assign. The planner first
  * reuses the slots from before the service was stopped, and then takes the lowest unused numbers.
  */
-export function listSlots(view: View, { id, spec, stoppedSlots = [] }: Service): readonly number[] {
+export function listSlots(view: View, service: Service): readonly number[] {
+  const { id, spec, stoppedSlots = [] } = service;
   const mode = getMode(spec.Mode);
-  const replicas = mode.kind === "replicated" ? mode.replicas : 0;
+  if (mode.kind !== "replicated") return [];
+  const { replicas } = mode;
+  if (replicas === 0) return listSlotsWithData(view, service);
   const tasks = [...view.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
   const slots = new Set(tasks.map(({ slot }) => slot));
   for (const slot of stoppedSlots) if (slots.size < replicas) slots.add(slot);
@@ -18,11 +22,23 @@ export function listSlots(view: View, { id, spec, stoppedSlots = [] }: Service):
   return [...slots].sort((left, right) => left - right).slice(0, replicas);
 }
 
+/**
+ * Returns the replicas whose volumes a service keeps while it is scaled to zero. The backup schedule records which
+ * replicas the service had before.
+ */
+function listSlotsWithData(view: View, row: Service): readonly number[] {
+  const service = getServingService(row);
+  const slots = Object.keys(view.backupSchedule(service.id)?.slots ?? {}).map(Number);
+  return (slots.length === 0 ? [1] : slots).filter(
+    (slot) => locateReplica(view, { service, slot }).kind !== "anywhere",
+  );
+}
+
 /** Returns the requested slot, or all slots. Throws PRECONDITION if the service has no such replica. */
 export function selectSlots(view: View, service: Service, requested: number | undefined): readonly number[] {
   const slots = listSlots(view, service).filter((slot) => requested === undefined || slot === requested);
   if (slots.length > 0) return slots;
-  const reason = `service ${service.spec.Name} has no ${requested === undefined ? "replicas" : `replica ${requested}`}`;
+  const reason = `service ${service.spec.Name} has no ${requested === undefined ? "replicas and no volume data" : `replica ${requested}`}`;
   throw new SkeinError("PRECONDITION", { reason });
 }
 

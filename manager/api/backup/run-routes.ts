@@ -9,14 +9,18 @@ import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { parseRunRequest } from "../../../model/parse/backup/messages.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import {
   checkDestination,
+  describeAmbiguousDump,
+  describeUnusedCopies,
+  findDumpSources,
   findLostCopies,
   findNodeObstacle,
   findRestoreNode,
+  isDump,
   planRestoreJob,
 } from "../../backup/restore-plan.ts";
 import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
@@ -25,7 +29,8 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts
 import { findByIdOrName } from "../find.ts";
 import { readJson } from "../http/body.ts";
 import { findNode, findService } from "../rows.ts";
-import { listBackups, selectTarget, submitWithTimeout, supportsBackups, toBackupSummary } from "./repositories.ts";
+import { type BackupListing, hasService, listBackupRuns, listServiceBackups, toBackupSummary } from "./find-backups.ts";
+import { selectTarget, submitWithTimeout, supportsBackups } from "./repositories.ts";
 
 /**
  * Returns the routes that start backup, verify and restore runs. Routes that read a repository are exempt from the
@@ -58,53 +63,62 @@ async function backUpService(manager: ManagerBackend, call: Call): Promise<ApiRe
 }
 
 async function verifyBackups(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "Target"]);
-  const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
+  const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "From", "Target"]);
+  const service = findRestoredService(manager.view(), call);
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
   const slots = selectSlots(manager.view(), service, request.Slot);
-  const storedBackups = await listBackups(manager, { target, service, slot: slots[0] ?? 1 }, call.signal);
-  const now = manager.now();
-  const selectedBackups = slots.map((slot) => selectBackup(storedBackups, { service, slot }, { request, now }));
-  const command = {
-    kind: "verifyBackup",
-    id: service.id,
-    target: target.id,
-    backups: [...new Set(selectedBackups)],
-  } as const;
+  const listing = await listServiceBackups(manager, { target, service, from: request.From }, call);
+  const [view, now] = [manager.view(), manager.now()];
+  const backups = [...new Set(slots.map((slot) => selectBackup(view, listing, { service, slot }, { request, now })))];
+  const { repository } = listing;
+  const command = { kind: "verifyBackup", id: service.id, target: target.id, backups, repository } as const;
   const result = await submitWithTimeout(manager, command, call.signal);
-  const warnings =
-    verifyCommand === undefined ? ["without skein.backup.verify-command, only the restore is tested"] : [];
+  const warnings = [
+    verifyCommand === undefined && "without skein.backup.verify-command, only the restore is tested",
+    backups.some(isDump) && findDumpSources(service.spec) === undefined && describeAmbiguousDump(service.spec),
+  ].filter((warning) => warning !== false);
   return json(200, toRunResponse({ ...result, warnings }));
 }
 
 async function restore(kind: "restore" | "recover", manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const fields = ["Slot", "Backup", "Target", "DryRun", ...(kind === "recover" ? (["Node"] as const) : [])] as const;
-  const request = parseRunRequest(readRequest(call), fields);
-  const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
+  const fields = ["Slot", "Backup", "From", "Target", "DryRun"] as const;
+  const request = parseRunRequest(readRequest(call), kind === "recover" ? [...fields, "Node"] : fields);
+  const service = findRestoredService(manager.view(), call);
   const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
   const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });
-  const storedBackups = await listBackups(manager, { target, service, nodeId }, call.signal);
+  const listing = await listServiceBackups(manager, { target, service, from: request.From, nodeId }, call);
   const [view, now] = [manager.view(), manager.now()];
-  const backup = selectBackup(storedBackups, replica, { request, now });
+  const backup = selectBackup(view, listing, replica, { request, now });
   const input = { ...replica, kind, backup, nodeId };
   const { job, warnings } = planRestoreJob(view, input, "");
   const abandonedCopies = checkDestination(view, input, job);
   const Plan: RunResponse["Plan"] = {
-    Backup: toBackupSummary(backup, { target, service }),
+    Backup: toBackupSummary(backup, listing),
     AgeSeconds: Math.max(0, Math.round((now - backup.time) / 1_000)),
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
     Volumes: job.volumes.map(({ name }) => name),
     Abandons: [...new Set(abandonedCopies.map(({ hostname }) => hostname))],
   };
-  const command = { id: service.id, target: target.id, backup, slot: replica.slot, nodeId };
+  const command = {
+    id: service.id,
+    target: target.id,
+    backup,
+    repository: listing.repository,
+    slot: replica.slot,
+    nodeId,
+  };
   const result =
     request.DryRun === true
       ? { warnings }
       : await submitWithTimeout(manager, { ...command, kind: `${kind}Service` }, call.signal);
-  const Warnings = [...result.warnings, ...describeRisks(manager, replica, backup)];
+  const Warnings = [
+    ...result.warnings,
+    ...describeRisks(manager, replica, backup),
+    ...(kind === "recover" ? describeUnusedCopies(view, replica) : []),
+  ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
 }
 
@@ -121,17 +135,41 @@ function selectSlot(view: View, service: Service, requested: number | undefined)
   return selectRestoreSlot(view, service, requested);
 }
 
+function findRestoredService(view: View, { params }: Call): ConfiguredService {
+  const name = params["id"] ?? "";
+  if (!hasService(view, name) && listBackupRuns(view).some(({ service }) => service?.name === name))
+    throw createPreconditionError(
+      `service ${name} was removed: deploy it again and repeat the command, or use its backups for another service with "--from ${name}"`,
+    );
+  return getServingService(findService(view, name));
+}
+
 function selectBackup(
-  backups: readonly StoredBackup[],
+  view: View,
+  { backups, removedServices, target }: BackupListing,
   { service, slot }: Replica,
   { request, now }: { readonly request: RunRequest; readonly now: number },
 ): StoredBackup {
-  if (request.Backup !== undefined)
-    return findByIdOrName(request.Backup, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
-  const newest = findNewestBackup(backups, slot, now);
-  if (newest === undefined)
-    throw createPreconditionError(`the target has no complete backup of ${service.spec.Name}.${slot}`);
-  return newest;
+  const { Name } = service.spec;
+  const { Backup: key, From: from = Name } = request;
+  const ownBackups = backups.filter((backup) => backup.service === from);
+  const backup =
+    key === undefined
+      ? (findNewestBackup(ownBackups, slot, now) ?? findNewestBackup(backups, slot, now))
+      : backups.find(({ id }) => id.startsWith(key));
+  if (backup !== undefined && key === undefined) return backup;
+  const removedRuns = listBackupRuns(view).filter(
+    (run) => run.target === target.id && !hasService(view, run.service?.name ?? ""),
+  );
+  const names = [...new Set([...removedServices, ...removedRuns.flatMap((run) => run.service?.name ?? [])])];
+  const hint = `if the service was renamed, pass its previous name with --from${names.length === 0 ? "" : ` (removed services with backups: ${names.slice(0, 10).join(", ")})`}`;
+  if (key === undefined)
+    throw createPreconditionError(
+      `the target has no complete backup of ${from}.${slot}${from === Name ? `: ${hint}` : ""}`,
+    );
+  if (backup === undefined && from === Name && names.length > 0)
+    throw createPreconditionError(`service ${Name} has no backup ${key}: ${hint}`);
+  return findByIdOrName(key, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
 }
 
 /**
@@ -172,6 +210,7 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
   const risks = [
     isInFuture(backup.time, manager.now()) && "the backup's timestamp is in the future, so its age is unknown",
     backup.clusterId !== manager.view().cluster()?.id && "the backup was made by another cluster",
+    backup.service !== service.spec.Name && `the backup was made by service ${backup.service}`,
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
     backup.mode === "live" && "the backup was made while the task was running, so its files may be inconsistent",
     backup.image !== undefined &&

@@ -14,6 +14,7 @@ import {
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
 import { isNodeLost } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
@@ -22,7 +23,15 @@ import { buildResponse } from "../convert/meta.ts";
 import { findByIdOrName } from "../find.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { findService, listVisibleServices } from "../rows.ts";
-import { findTarget, listBackups, selectTarget, toBackupSummary } from "./repositories.ts";
+import {
+  type BackupListing,
+  listBackupRuns,
+  listBackupsByName,
+  listClusterBackups,
+  listServiceBackups,
+  toBackupSummary,
+} from "./find-backups.ts";
+import { findTarget, selectTarget } from "./repositories.ts";
 
 export function backupStatusRoutes(): readonly ClusterRoute[] {
   return [
@@ -94,7 +103,9 @@ function describeSchedule(view: View, schedule: BackupSchedule | undefined, prob
 async function listRuns(rows: ReadBackend, { query }: Call): Promise<ApiResponse> {
   const view = rows.view();
   const key = query.get("service");
-  const name = key === null ? undefined : findService(view, key).spec.Name;
+  // The runs of a removed service stay in the history.
+  const hasRuns = [...view.backupRuns()].some(({ service }) => service?.name === key);
+  const name = key === null ? undefined : hasRuns ? key : findService(view, key).spec.Name;
   const runs = [...view.backupRuns()].filter(({ service }) => name === undefined || service?.name === name);
   return json(
     200,
@@ -130,15 +141,37 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
     const reason = `${caller.name} is limited to specific stacks: cluster state backups require a grant without --stack`;
     throw new SkeinError("FORBIDDEN", { reason });
   }
-  const service = key === undefined ? undefined : findService(view, key);
-  const source = service
-    ? { service, target: selectTarget(view, service, targetName) }
-    : { target: findTarget(view, targetName ?? "") };
-  const backups = await listBackups(manager, source, signal);
+  const listing =
+    key === undefined
+      ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
+      : await listBackupsOf(manager, { key, targetName }, { caller, signal });
   return json(
     200,
-    backups.map((backup) => toBackupSummary(backup, source)),
+    listing.backups.map((backup) => toBackupSummary(backup, listing)),
   );
+}
+
+/** Lists the backups of a service, which may have been removed. */
+async function listBackupsOf(
+  manager: ManagerBackend,
+  { key, targetName }: { readonly key: string; readonly targetName: string | undefined },
+  requester: Pick<Call, "caller" | "signal">,
+): Promise<BackupListing> {
+  const view = manager.view();
+  let service: Service;
+  try {
+    service = findService(view, key);
+  } catch (error) {
+    if (!(error instanceof SkeinError) || error.code !== "NOT_FOUND") throw error;
+    const targets = [...view.backupTargets()];
+    const name =
+      targetName ??
+      listBackupRuns(view).find((run) => run.service?.name === key)?.target ??
+      (targets.length === 1 ? targets[0]?.id : undefined);
+    if (name === undefined) throw error;
+    return await listBackupsByName(manager, { target: findTarget(view, name), from: key }, requester);
+  }
+  return await listServiceBackups(manager, { service, target: selectTarget(view, service, targetName) }, requester);
 }
 
 const stepMessages: Readonly<Record<RunStep, string>> = {

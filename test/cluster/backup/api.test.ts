@@ -25,6 +25,8 @@ const cluster = new TestCluster();
 const target = new SimulatedTarget();
 const node = new SimulatedNode(target);
 const polls: JobPoll[] = [];
+/** The repositories that a worker was asked to list. */
+const workerListings: string[] = [];
 const stateChunks: StateChunk[] = [];
 const credentials = { AccessKeyId: "id", SecretAccessKey: "s3cr3t" };
 let managers: TestNode[];
@@ -70,6 +72,17 @@ function replyToPoll(poll: JobPoll): JobReport {
   return node.getReport(poll.id) ?? { state: "running" };
 }
 
+function replyToListing(client: NodeQueryClient, { repository }: SnapshotQuery): object {
+  const { targetUrl, path, credentials } = repository;
+  const manager = findLeader()?.node.presumedLeader()?.manager;
+  const isManager = [...(manager?.managerStates().keys() ?? [])].some((id) => manager?.queryClientOf(id) === client);
+  if (!isManager) workerListings.push(`${targetUrl}/${path}`);
+  if (targetUrl === "/local" && isManager) return { snapshots: [] };
+  if (targetUrl !== "/local" && credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
+  const runs = [...(manager?.view().backupRuns() ?? [])].filter((run) => run.repository === path);
+  return { snapshots: target.snapshots.filter(({ tags }) => runs.some(({ id }) => tags.includes(`backup=${id}`))) };
+}
+
 beforeAll(async () => {
   const { sendQuery, supports } = NodeQueryClient.prototype;
   vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (this: NodeQueryClient, topic) {
@@ -80,8 +93,7 @@ beforeAll(async () => {
     if (topic === "backupJob") return replyToPoll(body as JobPoll);
     if (topic === "backupState") return void stateChunks.push(body as StateChunk);
     if (topic !== "backupList") return await sendQuery.apply(this, query);
-    if ((body as SnapshotQuery).repository.credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
-    return { snapshots: target.snapshots };
+    return replyToListing(this, body as SnapshotQuery);
   });
   key = await generateX25519Identity();
   const nodes = await startSwarm(cluster, 3, 1);
@@ -167,11 +179,78 @@ test("denies a deployer access to another stack's volume, even if an admin mount
     expect([status, body.message]).toEqual([403, expect.stringContaining("volume bank_data")]);
 });
 
+test("lists a repository on a worker only if that worker has written to a directory that no manager can read", async () => {
+  const viewer: Caller = { name: "guest", role: "view", stacks: ["shop"] };
+  const list = async (name: string) =>
+    (await requestAs(viewer, `GET /skein/v1/backups/snapshots?service=shop_db&target=${name}`)).body;
+  const setTarget = async (name: string): Promise<void> => {
+    const { Spec, Version } = (await follower.request("GET", "/services/shop_db")).body;
+    const Labels = { ...Spec.Labels, "skein.backup.to": name };
+    await follower.request("POST", `/services/shop_db/update?version=${Version.Index}`, { ...Spec, Labels });
+  };
+  await post("/backups/targets", { Name: "local", URL: "/local", Key: key });
+  // A prune run lists the repository on the worker that it is assigned to.
+  await until("the prune runs", async () => (await get("/backups/runs")).every((run: RunSummary) => run.EndedAt));
+  workerListings.length = 0;
+  expect([(await list("offsite")).length, await list("local"), workerListings]).toEqual([1, [], []]);
+  await setTarget("local");
+  const [id] = (await post("/services/shop_db/backup")).body.Runs;
+  await waitForRun(id);
+  await setTarget("offsite");
+  expect(await list("local")).toContainEqual(expect.objectContaining({ ID: id }));
+  expect(new Set(workerListings)).toEqual(new Set(["/local/stacks/shop"]));
+});
+
+test("reports another stack's task like a task that does not exist", async () => {
+  const inspect = async (name: string) => {
+    const { status, body } = await requestAs(
+      { name: "ci", role: "deploy", stacks: ["shop"] },
+      `GET /containers/${name}/json`,
+    );
+    return [status, body.message.replace(name, "NAME")];
+  };
+  expect(await inspect("bank_db.1")).toEqual(await inspect("bank_xy.1"));
+});
+
+test("lists and restores the backups of a renamed service, but only within the caller's stacks", async () => {
+  const [{ ID }] = await get("/backups/snapshots?service=bank_db");
+  await follower.request("DELETE", "/services/bank_db");
+  await follower.request("POST", "/services/create", { ...createSpec("bank", "bank_data"), Name: "bank_postgres" });
+  await until("the renamed service", async () => {
+    const tasks = (await follower.request("GET", `/tasks?filters={"service":["bank_postgres"]}`)).body;
+    return tasks[0]?.Status.State === "running";
+  });
+  const banker: Caller = { name: "ci", role: "deploy", stacks: ["bank"] };
+  for (const name of ["bank_db", "bank_postgres"])
+    expect((await requestAs(banker, `GET /skein/v1/backups/snapshots?service=${name}`)).body).toMatchObject([
+      { ID, Service: "bank_db" },
+    ]);
+  const plan = await requestAs(banker, "POST /skein/v1/services/bank_postgres/restore", { DryRun: true });
+  expect(plan.body).toMatchObject({ Plan: { Backup: { ID } }, Warnings: ["the backup was made by service bank_db"] });
+  expect((await post("/services/bank_db/restore")).body.message).toContain("--from bank_db");
+
+  const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
+  const tryName = async (name: string) => {
+    const responses = [
+      await requestAs(deployer, `GET /skein/v1/backups/snapshots?service=${name}&target=offsite`),
+      await requestAs(deployer, "POST /skein/v1/services/shop_db/verify", { From: name }),
+      await requestAs(deployer, "POST /skein/v1/services/shop_db/restore", { From: name }),
+      await requestAs(deployer, `POST /skein/v1/services/${name}/restore`),
+    ];
+    return responses.map(({ status, body }) => `${status} ${body.message?.replace(name, "NAME")}`);
+  };
+  expect(await tryName("bank_db")).toEqual(await tryName("none_db"));
+
+  const [run] = (await post("/services/shop_db/verify", { From: "bank_db" })).body.Runs;
+  expect(await waitForRun(run)).toMatchObject({ State: "complete", Backup: ID });
+  expect(polls.at(-1)?.repository.path).toBe("stacks/bank");
+});
+
 test("encrypts the backup of the cluster state with the target's key", async () => {
   const [id] = (await post("/backups/targets/offsite/backup")).body.Runs;
   expect((await waitForRun(id)).State).toBe("complete");
   const file = Readable.from(stateChunks.map(({ data }) => Buffer.from(data, "base64")));
-  expect(String(await buffer((await openBackup(file, [key])).snapshot))).toContain("bank_db");
+  expect(String(await buffer((await openBackup(file, [key])).snapshot))).toContain("bank_postgres");
   expect(await get("/backups/snapshots?cluster=true&target=offsite")).toMatchObject([{ ID: id }]);
 });
 

@@ -53,7 +53,7 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
       description={
         isRecovery
           ? "Restores a backup on another node, and starts the service there."
-          : "Replaces the current data with a backup. The service stops while its data is replaced."
+          : "Replaces the volumes that the backup contains. The service stops while its data is replaced."
       }
       command={formatCommand(
         isRecovery ? "service recover --from-backup --backup" : "backup restore --backup",
@@ -108,7 +108,8 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
 
 function describeBackup(service: LiveService, backup: BackupSummary): string {
   const slot = getBackupSlot(service, backup);
-  return `${formatDateTime(backup.CreatedAt)} (${slot === undefined ? "" : `replica ${slot}, `}${backup.ID.slice(0, 12)})`;
+  const origin = backup.Service === undefined || backup.Service === service.name ? "" : `${backup.Service}, `;
+  return `${formatDateTime(backup.CreatedAt)} (${origin}${slot === undefined ? "" : `replica ${slot}, `}${backup.ID.slice(0, 12)})`;
 }
 
 interface RestoreEffectsProps {
@@ -120,11 +121,15 @@ interface RestoreEffectsProps {
 function RestoreEffects({
   kind,
   name,
-  plan: { Volumes, Hostname, AgeSeconds, Abandons },
+  plan: { Backup, Volumes, Hostname, AgeSeconds, Abandons },
 }: RestoreEffectsProps): ReactNode {
   const volumes = <b>{Volumes.join(", ")}</b>;
   return (
     <ul className="effects" aria-label="Effects">
+      <li>
+        The backup contains{" "}
+        {Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.
+      </li>
       <li>
         {kind === "restore" ? (
           <>
