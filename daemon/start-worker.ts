@@ -61,8 +61,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       proxy: options.proxy,
       proxyFileDirectory: getMemoryDirectory(stateDir, "proxy"),
       dataPathAddress,
-      openPorts: (namespace) =>
-        listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
+      openPorts: listTcpListeners,
       readSandbox,
       connectInContainer: options.connectInContainer ?? connectInContainer,
       directories: {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { PortConfig } from "../model/service/spec.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import { getAwaitedPorts, isListening, parseListeningPorts } from "./awaited-ports.ts";
+import { getAwaitedPorts, isListening, parseListeningSockets } from "./awaited-ports.ts";
 import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig => {
@@ -48,12 +48,13 @@ describe("detecting listening ports", () => {
     ["nothing", title, false],
   ];
   test.each(cases)("%s", (_, table, expected) => {
-    expect(isListening({ ports: [80], all: true }, parseListeningPorts(table))).toBe(expected);
+    expect(isListening({ ports: [80], all: true }, parseListeningSockets(table))).toBe(expected);
   });
 
+  const on = (...ports: number[]) => ports.map((number) => ({ address: "0.0.0.0", port: number }));
   test("waits for all published ports, but needs only one open port if the ports come from the image", () => {
-    expect(isListening({ ports: [80, 443], all: false }, [80])).toBe(true);
-    expect(isListening({ ports: [80, 443], all: true }, [80])).toBe(false);
-    expect(isListening({ ports: [80, 443], all: true }, [80, 443])).toBe(true);
+    expect(isListening({ ports: [80, 443], all: false }, on(80))).toBe(true);
+    expect(isListening({ ports: [80, 443], all: true }, on(80))).toBe(false);
+    expect(isListening({ ports: [80, 443], all: true }, on(80, 443))).toBe(true);
   });
 });

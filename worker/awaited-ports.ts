@@ -1,3 +1,4 @@
+import { formatIpv6Groups } from "../base/ip/address.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
@@ -18,25 +19,53 @@ export function getAwaitedPorts(task: TaskItem, { exposedPorts = [] }: Container
   const usesOnlyEngineNetworks = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
   const bypassesDataPlane = usesOnlyEngineNetworks && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
   if (isJob || bypassesDataPlane) return undefined;
-  const publishedPorts = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
+  const publishedPorts = task.ports
+    .filter(({ Protocol, TargetPort }) => Protocol === "tcp" && task.optionalPorts?.includes(TargetPort) !== true)
+    .map(({ TargetPort }) => TargetPort);
   if (publishedPorts.length > 0) return { ports: publishedPorts, all: true };
   const isReachable = task.attachments.length > 0 && exposedPorts.length > 0;
   return isReachable ? { ports: exposedPorts, all: false } : undefined;
 }
 
-export function isListening({ ports, all }: AwaitedPorts, open: readonly number[]): boolean {
-  return all ? ports.every((port) => open.includes(port)) : ports.some((port) => open.includes(port));
+/** A listening TCP socket. An IPv4-mapped address is given as an IPv4 address. */
+export interface ListeningSocket {
+  readonly address: string;
+  readonly port: number;
+  /** Set if a socket on "::" is known to refuse IPv4 connections. */
+  readonly isIpv6Only?: boolean;
 }
 
-/** Parses /proc/PID/net/tcp or tcp6, and returns the listening ports that are not bound to loopback. */
-export function parseListeningPorts(table: string): readonly number[] {
-  const rows = table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
-  return [...rows]
-    .filter(([, address = ""]) => !isLoopback(address))
-    .map(([, , port = ""]) => Number.parseInt(port, 16));
+export function isListening({ ports, all }: AwaitedPorts, sockets: readonly ListeningSocket[]): boolean {
+  const isOpen = (port: number): boolean => sockets.some((socket) => socket.port === port && !isLoopback(socket));
+  return all ? ports.every(isOpen) : ports.some(isOpen);
+}
+
+export function isLoopback({ address }: ListeningSocket): boolean {
+  return address.startsWith("127.") || address === "::1";
+}
+
+/** Whether the socket accepts IPv4 connections to every address of the container. The proxies connect over IPv4. */
+export function isIpv4Wildcard({ address, isIpv6Only }: ListeningSocket): boolean {
+  return address === "0.0.0.0" || (address === "::" && isIpv6Only !== true);
+}
+
+export function formatSocket({ address, port, isIpv6Only }: ListeningSocket): string {
+  const note = address === "::" && isIpv6Only === true ? " (IPv6 only)" : "";
+  return address.includes(":") ? `[${address}]:${port}${note}` : `${address}:${port}`;
+}
+
+/** Parses /proc/PID/net/tcp or tcp6. */
+export function parseListeningSockets(table: string): readonly ListeningSocket[] {
+  const rows = table.matchAll(/^ *\d+: ([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
+  return [...rows].map(([, address = "", port = ""]) => ({
+    address: parseAddress(address),
+    port: Number.parseInt(port, 16),
+  }));
 }
 
 /** The kernel prints each 32-bit word of an address in host byte order: 127.0.0.1 is 0100007F on x86 and ARM. */
-function isLoopback(address: string): boolean {
-  return /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/.test(address) || address === "00000000000000000000000001000000";
+function parseAddress(hex: string): string {
+  const bytes = Buffer.from(hex.replace(/^0{16}FFFF0000/, ""), "hex").swap32();
+  if (bytes.length === 4) return bytes.join(".");
+  return formatIpv6Groups(Array.from({ length: 8 }, (_, group) => bytes.readUint16BE(2 * group)));
 }

@@ -111,7 +111,9 @@ describe("standalone container", () => {
 });
 
 describe("from assignment to running", () => {
-  const published = sampleTask("t1", { ports: [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] });
+  const published = sampleTask("t1", {
+    ports: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "ingress" }],
+  });
   const cases: readonly [string, Case, string][] = [
     ["accepts a new task", {}, "accepted: accepted"],
     ["accepted", { state: "accepted" }, "preparing: preparing"],

@@ -1,6 +1,7 @@
 import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
+import { isSame } from "../model/service/spec-equality.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";
 import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
@@ -8,6 +9,7 @@ import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
+import { getRouteReadiness, listCheckedPorts, type PortCheck, type RouteReadiness } from "./route-readiness.ts";
 
 /** The worker's complete state for one task. */
 export interface TaskContext {
@@ -27,6 +29,9 @@ export interface TaskContext {
   readonly imageReady: boolean;
   /** True once the container listens on its ports, or waiting for the ports has timed out. */
   readonly listens?: boolean;
+  /** The time when this process first knew that the container had started and passed its health check. */
+  readonly startedAt?: MonotonicTime;
+  readonly portCheck?: PortCheck;
   /**
    * True if a volume's options are changing, and the container must wait for the previous task to release that volume.
    */
@@ -72,6 +77,8 @@ export type Step =
   | { readonly do: "pull" | "create" | "start" | "remove" | "forget" }
   /** Wait until the container listens on these ports, up to a timeout. */
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
+  /** Check once whether these ports of HTTP routes accept connections. */
+  | { readonly do: "check"; readonly ports: readonly number[] }
   | { readonly do: "signal"; readonly signal: string; readonly stop: StopProgress }
   /** Do nothing until that time, or until the task's state changes. */
   | { readonly do: "wait"; readonly until: MonotonicTime };
@@ -116,9 +123,9 @@ export function getNextStep(context: TaskContext, now: MonotonicTime): Step {
       if (context.container === undefined && hadContainer(context)) return reportMissingContainer(context);
       return desiredState === "ready" ? idle : reportStatus(context, starting);
     case "starting":
-      return stepStarting(context, now);
+      return stepStarting(context, context.item, now);
     case "running":
-      return stepRunning(context, now);
+      return stepRunning(context, context.item, now);
     default:
       return reportStatus(context, { state: "accepted", message: "accepted" });
   }
@@ -173,7 +180,7 @@ function stepCreate(context: TaskContext, now: MonotonicTime): Step {
   return context.path.ready ? { do: "create" } : waitForDataPlane(context, now);
 }
 
-function stepStarting(context: TaskContext, now: MonotonicTime): Step {
+function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { container } = context;
   // Run the create step in two cases. A task that waited for a volume has no container yet. And if the container
   // already exists, it may not be connected to all its networks.
@@ -184,9 +191,19 @@ function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   if (container.state === "exited") return reportExit(context, container);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting") return idle;
-  // A task receives traffic once it is reported as running, so first wait until it listens on its ports. Skip the wait
-  // if the container has a health check, because a health check is a better readiness signal.
-  const ports = context.item && getAwaitedPorts(context.item, container);
+  // A task receives traffic once it is reported as running. The port of a route is known to be required, so the task
+  // waits for that port without a time limit, and even if its health check has passed.
+  const routes = getRouteReadiness(context, item);
+  if (routes === undefined) return { do: "check", ports: listCheckedPorts(item) };
+  const { isBlocked, closedPorts } = routes;
+  if (isBlocked) {
+    const isReported = context.report?.isStarted === true && isSame(context.report.closedPorts, closedPorts);
+    return isReported
+      ? awaitNextCheck(item, routes, now)
+      : reportStatus(context, { ...starting, isStarted: true, ...(closedPorts && { closedPorts }) });
+  }
+  // Wait for the other ports only if the container has no health check, which is a better readiness signal.
+  const ports = getAwaitedPorts(item, container);
   if (container.health === "none" && ports !== undefined && context.listens !== true) {
     // Report that the container has started before waiting for its ports, so that its DNS records are published.
     // Clustered applications resolve their own name and their peers' names before they start listening.
@@ -194,17 +211,27 @@ function stepStarting(context: TaskContext, now: MonotonicTime): Step {
       ? { do: "listen", ports }
       : reportStatus(context, { ...starting, isStarted: true });
   }
-  return reportStatus(context, { state: "running", message: "started" });
+  return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
 }
 
-function stepRunning(context: TaskContext, now: MonotonicTime): Step {
+function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
   if (container.state !== "running") return reportExit(context, container);
   // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
-  return hasUnreportedNames(context) ? reportStatus(context, { state: "running", message: "started" }) : idle;
+  // A label change can give a running task a new route port.
+  const routes = getRouteReadiness(context, item);
+  if (routes === undefined) return { do: "check", ports: listCheckedPorts(item) };
+  const { closedPorts } = routes;
+  return hasUnreportedNames(context) || !isSame(context.report?.closedPorts, closedPorts)
+    ? reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) })
+    : awaitNextCheck(item, routes, now);
+}
+
+function awaitNextCheck(item: TaskItem, { checkAt = never }: RouteReadiness, now: MonotonicTime): Step {
+  return now < checkAt ? { do: "wait", until: checkAt } : { do: "check", ports: listCheckedPorts(item) };
 }
 
 function stepShutdown(context: TaskContext, now: MonotonicTime): Step {
@@ -324,7 +351,7 @@ function getStopGraceMs(context: TaskContext): number {
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }
 
-type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
+type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped" | "closedPorts">;
 
 /** The error reported for a task whose container cannot be stopped. */
 export const unkillableError = "failed to stop the container: it is still running long after SIGKILL was sent";

@@ -158,3 +158,13 @@ test("shows the image error of a task that is waiting to retry", () => {
   const { slots } = computeConvergence({ target: { id: "s" }, service: service(two), tasks, nodes });
   expect(slots).toMatchObject([{ name: "web.1", error: "missing", hasFailedPermanently: false }]);
 });
+
+test.each([
+  ["waiting", { kind: "working" }],
+  ["overdue", { kind: "failed", reason: "task web.1 failed: closed" }],
+] as const)("does not count a task whose route port is closed (%s)", (RoutePorts, status) => {
+  const running = task("1 running running closed");
+  const tasks = [{ ...running, Status: { ...running.Status, RoutePorts } }];
+  const input = { target: { id: "s" }, service: service({ Replicated: { Replicas: 1 } }), tasks, nodes };
+  expect(computeConvergence(input)).toMatchObject({ running: 0, status });
+});

@@ -14,7 +14,7 @@ export interface ReplicaStatus {
   /** Set if the newest task uses a cached image because its pull failed. */
   readonly imageWarning?: string;
   readonly isRunning: boolean;
-  /** The task failed and will not be replaced. */
+  /** The task failed and will not be replaced, or the port of its route has not opened in time. */
   readonly hasFailedPermanently: boolean;
 }
 
@@ -175,7 +175,7 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
   const state = newest?.Status.State ?? "";
   const isFinished = !hasActiveTask && !restartsOnExit;
   const hasFailed = ["failed", "rejected"].includes(state);
-  const hasFailedPermanently = isFinished && hasFailed;
+  const hasFailedPermanently = (isFinished && hasFailed) || newest?.Status.RoutePorts === "overdue";
   const hasCompleted = isFinished && state === "complete";
   if (newest === undefined || !(hasActiveTask || hasFailed || hasCompleted)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
@@ -187,9 +187,13 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
     ...(isPulling && { pullProgress: message }),
     ...(imageWarning !== undefined && { imageWarning }),
     error: tasks.map((task) => task.Status.Err ?? "").find((error) => error !== "") ?? "",
-    isRunning: hasCompleted || tasks.some((task) => task.DesiredState === "running" && task.Status.State === "running"),
+    isRunning: hasCompleted || tasks.some(isReady),
     hasFailedPermanently,
   };
+}
+
+function isReady({ DesiredState, Status }: Task): boolean {
+  return DesiredState === "running" && Status.State === "running" && Status.RoutePorts === undefined;
 }
 
 function isActive(task: Task): boolean {

@@ -257,7 +257,7 @@ function getAuthFingerprint(service: Service | undefined): string | undefined {
 function getRoutePortsFingerprint(service: Service | undefined): string {
   const specs = service === undefined ? [] : [service.spec, service.previousSpec ?? service.spec];
   const ports = specs.map((spec) => getServiceSettings(spec).routes.map(({ name, port }) => [name, port]));
-  return JSON.stringify([ports, service?.previousSpecVersion]);
+  return JSON.stringify([ports, service?.previousSpecVersion, service?.olderRoutePorts]);
 }
 
 function isIngressCandidate(node: Node | undefined): boolean {
@@ -273,7 +273,7 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";
-  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task)]);
+  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task), task.status.closedPorts?.ports]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
-import { withHttpRoutePorts } from "../../model/http/route-ports.ts";
+import { listOptionalPorts, withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { withoutEncryptionSecret } from "../../model/network/encryption.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
@@ -74,7 +74,9 @@ export function buildNodeItems(
       const service = view.service(task.serviceId);
       const item = withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
       const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
-      return ports === item.ports ? item : { ...item, ports };
+      if (service === undefined || ports === item.ports) return item;
+      const optionalPorts = guard.make(task, () => listOptionalPorts(service, task)) ?? [];
+      return { ...item, ports, ...(optionalPorts.length > 0 && { optionalPorts }) };
     }),
     ...buildHostPortItems(view, activeTasks, guard),
     ...buildImageItems(view, node, [...activeTasks, ...scratchTasks]),

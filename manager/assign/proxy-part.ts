@@ -4,7 +4,7 @@ import { decodeContent } from "../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
 import type { HttpRoute } from "../../model/http/route.ts";
-import { getTaskPort } from "../../model/http/route-ports.ts";
+import { getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { canaryLabels } from "../../model/release/canary.ts";
 import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
@@ -114,6 +114,7 @@ function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "cer
   const routes = getRoutes(service).map((route) => ({
     ...route,
     backends: (isPreview(route) ? canaries : tasks)
+      .filter((task) => !isRouteClosed(service, route, task))
       .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
       .sort(compareByAddress),

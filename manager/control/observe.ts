@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Node } from "../../model/node/node.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
@@ -44,12 +45,12 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   if (task === undefined || task.nodeId !== nodeId) return;
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (isForwardTransition(task, report)) {
-    const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
+    const status = withReportedDetails(buildStatus(task, report, now), report);
     // Keep the `away` flag on a task that exited while its node was down. The exit is then attributed to the node
     // failure rather than to the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
-    const statusWithNames = withPullStatus(withReportedNames(task.status, report), report);
+    const statusWithNames = withReportedDetails(task.status, report);
     const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
@@ -100,6 +101,18 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
  */
 function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
+}
+
+function withReportedDetails(status: TaskStatus, report: TaskReport): TaskStatus {
+  return withClosedPorts(withPullStatus(withReportedNames(status, report), report), report);
+}
+
+/** Returns the same status object if nothing changed. */
+function withClosedPorts(status: TaskStatus, report: TaskReport): TaskStatus {
+  const { closedPorts: previous, ...rest } = status;
+  const closedPorts = isTerminal({ status }) ? undefined : report.closedPorts;
+  if (isSame(closedPorts, previous)) return status;
+  return closedPorts === undefined ? rest : { ...rest, closedPorts };
 }
 
 /**

@@ -4,6 +4,7 @@ import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
+import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";
 import type { Network } from "../../model/network/network.ts";
@@ -232,7 +233,7 @@ function rollBack(
     draft.put("service", { ...service, updateStatus });
     return;
   }
-  draft.put("service", {
+  const rolledBack: ConfiguredService = {
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
     ...getRevisionsAfterRollback(failedService, { spec: target, specVersion: previousSpecVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
@@ -250,7 +251,8 @@ function rollBack(
       message,
       ...(isHeld(service) && { failedHold: service.updateStatus.hold }),
     },
-  });
+  };
+  draft.put("service", withOlderRoutePorts(draft, service, rolledBack));
 }
 
 /**

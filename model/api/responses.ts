@@ -113,6 +113,8 @@ export interface TaskStatus {
   readonly Err?: string;
   /** Skein extension. The warning is also copied to `Err` if the task has no error. */
   readonly ImageWarning?: string;
+  /** Skein extension. Set if the port of an HTTP route does not accept connections. `Err` has the details. */
+  readonly RoutePorts?: "waiting" | "overdue";
   readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
 }

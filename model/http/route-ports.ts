@@ -1,23 +1,95 @@
+import { omit } from "../../base/collections.ts";
+import type { View } from "../cluster/view.ts";
 import { getServiceSettings } from "../labels/settings.ts";
-import { getRequestedService } from "../release/hold.ts";
-import type { Service } from "../service/service.ts";
-import type { PortConfig } from "../service/spec.ts";
+import { getRequestedService, isHeld } from "../release/hold.ts";
+import type { ConfiguredService, Service } from "../service/service.ts";
+import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
-import type { Task } from "../task/task.ts";
-import type { HttpRoute } from "./route.ts";
+import type { ClosedPorts } from "../task/closed-ports.ts";
+import { isLive, isTerminal, type Task } from "../task/task.ts";
+import { type HttpRoute, parseStoredRoutes } from "./route.ts";
+
+type RoutePort = Pick<HttpRoute, "name" | "port">;
+type TaskVersion = Pick<Task, "spec" | "specVersion" | "serviceLabels">;
 
 /**
- * Returns the port on which the task serves the route. If an update changes both the port and the container spec, tasks
- * that have not been replaced yet keep the previous port.
+ * Returns the port on which the task serves the route. A task that an update has yet to replace keeps the port of its
+ * own spec. If that spec did not have the route, the route's current port is the best guess.
  */
 export function getTaskPort(service: Service, route: HttpRoute, task: Task): number {
-  const { spec, specVersion, previousSpec, previousSpecVersion } = getRequestedService(service);
-  if (previousSpec === undefined || task.specVersion === specVersion || task.specVersion !== previousSpecVersion)
-    return route.port;
-  const { port = route.port } = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name) ?? {};
-  const needsPreviousPort =
-    port !== route.port && !isSame(previousSpec.TaskTemplate.ContainerSpec, spec.TaskTemplate.ContainerSpec);
-  return needsPreviousPort ? port : route.port;
+  return getOwnRoutes(service, task).find(({ name }) => name === route.name)?.port ?? route.port;
+}
+
+/** Returns the ports that the task was given only as a guess (see `getTaskPort`). The task can start without them. */
+export function listOptionalPorts(service: Service, task: Task): readonly number[] {
+  const ownRoutes = getOwnRoutes(service, task);
+  return listTaskPorts(service, task).filter((port) => !ownRoutes.some((route) => route.port === port));
+}
+
+/** Returns the task's closed ports, without those that no route uses any longer. The node's report may be outdated. */
+export function getClosedPorts(service: Service, task: Task): ClosedPorts | undefined {
+  const { closedPorts } = task.status;
+  if (closedPorts === undefined || !isLive(task) || task.away !== undefined) return undefined;
+  const ports = listTaskPorts(service, task).filter((port) => closedPorts.ports.includes(port));
+  return ports.length === 0 ? undefined : { ...closedPorts, ports };
+}
+
+/** Whether the task's node has reported that the task does not accept this route's connections. */
+export function isRouteClosed(service: Service, route: HttpRoute, task: Task): boolean {
+  return task.status.closedPorts?.ports.includes(getTaskPort(service, route, task)) === true;
+}
+
+/** Returns `after` with the route ports of all older specs that still have tasks. Call this for every change of spec. */
+export function withOlderRoutePorts(
+  view: Pick<View, "tasksOfService">,
+  before: ConfiguredService,
+  after: ConfiguredService,
+): ConfiguredService {
+  const { spec, specVersion, previousSpec, previousSpecVersion } = before;
+  const versions = new Map<number, TaskVersion>();
+  // A held update can create tasks from its previous spec at any time, so these versions matter even without tasks.
+  if (isHeld(after)) {
+    versions.set(specVersion, { spec: spec.TaskTemplate, specVersion, serviceLabels: spec.Labels });
+    if (isHeld(before) && previousSpec !== undefined && previousSpecVersion !== undefined) {
+      const { TaskTemplate, Labels } = previousSpec;
+      versions.set(previousSpecVersion, {
+        spec: TaskTemplate,
+        specVersion: previousSpecVersion,
+        serviceLabels: Labels,
+      });
+    }
+  }
+  for (const task of view.tasksOfService(before.id))
+    if (!isTerminal(task) && task.release === undefined) versions.set(task.specVersion, task);
+  versions.delete(after.specVersion);
+  const older = [...versions.values()].map((version) => ({
+    specVersion: version.specVersion,
+    routes: getOwnRoutes(before, version).map(({ name, port }) => ({ name, port })),
+  }));
+  const hasRoutes = getServiceSettings(after.spec).routes.length > 0 || older.some(({ routes }) => routes.length > 0);
+  const rest = omit(after, ["olderRoutePorts"]);
+  return hasRoutes && older.length > 0 ? { ...rest, olderRoutePorts: older } : rest;
+}
+
+function getOwnRoutes(service: Service, task: TaskVersion): readonly RoutePort[] {
+  const { spec, specVersion, previousSpec, previousSpecVersion, olderRoutePorts } = getRequestedService(service);
+  if (task.specVersion === specVersion || canStay(task.spec, spec.TaskTemplate)) return getServiceSettings(spec).routes;
+  const stored = olderRoutePorts?.find((older) => older.specVersion === task.specVersion);
+  if (stored !== undefined) return stored.routes;
+  // A leader that runs an older version has stored this update.
+  return previousSpec !== undefined && task.specVersion === previousSpecVersion
+    ? getServiceSettings(previousSpec).routes
+    : parseStoredRoutes(task.serviceLabels);
+}
+
+/** Whether an update to `desired` may leave the task running, in which case the new labels apply to the task. */
+function canStay(spec: TaskSpec, desired: TaskSpec): boolean {
+  const ignored = ["Placement", "ForceUpdate", "LogDriver", "Networks"] as const;
+  return spec.ForceUpdate >= desired.ForceUpdate && isSame(omit(spec, ignored), omit(desired, ignored));
+}
+
+function listTaskPorts(service: Service, task: Task): readonly number[] {
+  return [...new Set(getServiceSettings(service.spec).routes.map((route) => getTaskPort(service, route, task)))];
 }
 
 /**
@@ -32,17 +104,24 @@ export function withHttpRoutePorts(
 ): readonly PortConfig[] {
   const routes = service === undefined ? [] : getServiceSettings(service.spec).routes;
   if (service === undefined || routes.length === 0 || task?.release !== undefined) return ports;
-  const targets = new Set(routes.map((route) => (task === undefined ? route.port : getTaskPort(service, route, task))));
+  const targets = task === undefined ? new Set(routes.map(({ port }) => port)) : listTaskPorts(service, task);
   return [
     ...ports,
     ...[...targets].map((TargetPort) => ({ Protocol: "tcp", TargetPort, PublishMode: "ingress" }) as const),
   ];
 }
 
-/**
- * Whether the list contains a port added by `withHttpRoutePorts`. These are the only ingress ports that have no published
- * port.
- */
-export function hasHttpRoutePort({ ports }: { readonly ports: readonly PortConfig[] }): boolean {
-  return ports.some(({ PublishMode, PublishedPort }) => PublishMode === "ingress" && PublishedPort === undefined);
+interface PortList {
+  readonly ports: readonly PortConfig[];
+}
+
+/** Returns the ports added by `withHttpRoutePorts`. These are the only ingress ports that have no published port. */
+export function listHttpRoutePorts({ ports }: PortList): readonly number[] {
+  return ports
+    .filter(({ PublishMode, PublishedPort }) => PublishMode === "ingress" && PublishedPort === undefined)
+    .map(({ TargetPort }) => TargetPort);
+}
+
+export function hasHttpRoutePort(task: PortList): boolean {
+  return listHttpRoutePorts(task).length > 0;
 }

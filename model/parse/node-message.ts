@@ -9,6 +9,7 @@ import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilityValues } from "../node/reachability.ts";
 import type { GenericResource, PortConfig } from "../service/spec.ts";
 import type { TaskReport } from "../task/assignment.ts";
+import { type ClosedPorts, maxReportedListeners } from "../task/closed-ports.ts";
 import { type TaskState, taskStates } from "../task/task.ts";
 import {
   choice,
@@ -224,6 +225,10 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     exitCode: keepZero(integer),
     hostPorts: list(boundPort),
     isStarted: flag,
+    closedPorts: objectSchema<ClosedPorts>(
+      { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag },
+      { defaults: { ports: [], listeners: [] } },
+    ),
     hostname: freeText,
     containerName: freeText,
     isStopped: keepZero(flag),

@@ -6,6 +6,7 @@ import type { BlobItem, ImageItem } from "../image/items.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { ClosedPorts } from "./closed-ports.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
 
 /*
@@ -79,6 +80,8 @@ export interface TaskItem {
    * host-mode ports in this list.
    */
   readonly ports: readonly PortConfig[];
+  /** The ports of HTTP routes that the task can start without, because the routes belong to a newer spec. */
+  readonly optionalPorts?: readonly number[];
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
   /** See `Task.volumeStoreId`. */
@@ -276,6 +279,8 @@ export interface TaskReport {
   readonly isStarted?: boolean;
   readonly hostname?: string;
   readonly containerName?: string;
+  /** See `TaskStatus.closedPorts`. A report without this field clears it. */
+  readonly closedPorts?: ClosedPorts;
   /** Set for standalone containers only. */
   readonly isStopped?: boolean;
 }

@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { ClosedPorts } from "./closed-ports.ts";
 
 /**
  * One container of a service. The spec, service, slot and assigned node are immutable, so any change creates a new
@@ -139,6 +140,8 @@ export interface TaskStatus {
   readonly hostPorts?: readonly PortConfig[];
   /** Set in the `starting` state when the container is running and the worker is waiting for it to open its ports. */
   readonly isStarted?: boolean;
+  /** A starting task waits for these ports. A running task gets no requests from the routes that use them. */
+  readonly closedPorts?: ClosedPorts;
   /** The container's hostname with templates expanded, for DNS. Absent if the hostname is the container's short id. */
   readonly hostname?: string;
   /** The name of a standalone container, for DNS. */

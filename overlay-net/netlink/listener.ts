@@ -1,13 +1,19 @@
-import { encodeMessage, toDataView } from "./wire.ts";
+import { formatIpv6Groups } from "../../base/ip/address.ts";
+import { encodeMessage, parseAttributes, toDataView } from "./wire.ts";
 
 /** A listening TCP socket and the kind of address that it is bound to. */
 export interface Listener {
   readonly port: number;
   readonly on: "all" | "loopback" | "one";
+  /** An IPv4-mapped address is given as an IPv4 address. */
+  readonly address: string;
+  readonly isIpv6Only: boolean;
 }
 
 const [diagByFamily, dumpRequest] = [20, 0x301];
 const [inet, inet6, tcp, listening] = [2, 10, 6, 10];
+/** The size of `struct inet_diag_msg`, and the attribute INET_DIAG_SKV6ONLY. */
+const [messageLength, ipv6OnlyAttribute] = [72, 11];
 
 /** The requests for the listening TCP sockets of both families: see sock_diag(7). */
 export const listenerRequests: readonly Uint8Array[] = [inet, inet6].map((family) => {
@@ -19,14 +25,15 @@ export const listenerRequests: readonly Uint8Array[] = [inet, inet6].map((family
 
 export function parseListener(body: Uint8Array): Listener {
   const view = toDataView(body);
-  const port = view.getUint16(4);
-  const [first = 0, second, third, last = 0] = [8, 12, 16, 20].map((at) => view.getUint32(at));
-  if (body[0] === inet) return { port, on: getScope(first) };
-  if (first !== 0 || second !== 0) return { port, on: "one" };
-  if (third === 0xffff) return { port, on: getScope(last) }; // An IPv4-mapped IPv6 address.
-  return { port, on: third !== 0 || last > 1 ? "one" : last === 1 ? "loopback" : "all" };
+  const groups = Array.from({ length: 8 }, (_, group) => view.getUint16(8 + 2 * group));
+  const isMapped = groups.slice(0, 6).join() === "0,0,0,0,0,65535";
+  const ipv4 = body[0] === inet ? body.subarray(8, 12) : isMapped ? body.subarray(20, 24) : undefined;
+  const address = ipv4?.join(".") ?? formatIpv6Groups(groups);
+  const isIpv6Only = parseAttributes(body, messageLength).get(ipv6OnlyAttribute)?.[0] === 1;
+  return { port: view.getUint16(4), on: getScope(address), address, isIpv6Only };
 }
 
-function getScope(ipv4: number): Listener["on"] {
-  return ipv4 === 0 ? "all" : ipv4 >>> 24 === 127 ? "loopback" : "one";
+function getScope(address: string): Listener["on"] {
+  if (address === "0.0.0.0" || address === "::") return "all";
+  return address.startsWith("127.") || address === "::1" ? "loopback" : "one";
 }

@@ -146,7 +146,7 @@ test("prepares a replacement task while the old task is running", async () => {
 });
 
 describe("when a task publishes a port", () => {
-  const ports = [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] as const;
+  const ports = [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "ingress" }] as const;
   const listening = "   0: 00000000:0050 00000000:0000 0A 00000000:00000000\n";
   let sockets: string;
 

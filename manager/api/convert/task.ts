@@ -8,7 +8,8 @@ import { getPools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
-import { type DesiredState, isTerminal, type Task } from "../../../model/task/task.ts";
+import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { type DesiredState, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { IngressLookup } from "./ingress-attachment.ts";
 import { buildResponse, convertMeta, formatRfc3339, vniOption } from "./meta.ts";
 
@@ -81,13 +82,15 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   // Put an image warning into the error field as well, because Docker clients display a task's error field but not its
   // message field.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
+  const closedPorts = isLive(task) && task.away === undefined ? status.closedPorts : undefined;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return buildResponse<answer.TaskStatus>({
     Timestamp: formatRfc3339(status.timestamp),
     State: status.state,
     Message: status.message,
-    Err: error ?? imageWarning,
+    Err: error ?? (closedPorts && describeClosedPorts(closedPorts)) ?? imageWarning,
     ImageWarning: imageWarning,
+    RoutePorts: closedPorts && (closedPorts.isOverdue === true ? "overdue" : "waiting"),
     ContainerStatus: hasContainer
       ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }
       : undefined,

@@ -2,11 +2,13 @@ import type { Instant } from "../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../model/api/route-responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getRouteId, type HttpRoute } from "../../../model/http/route.ts";
+import { getClosedPorts, isRouteClosed } from "../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../model/http/route-url.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isDesiredAlive } from "../../../model/task/task.ts";
+import { type ClosedPorts, describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { getStack } from "../overview/problem.ts";
 import { checkCertificate, checkProxies, checkRejections } from "../overview/route-problem.ts";
 import { countRunning } from "../overview/task-problem.ts";
@@ -27,8 +29,11 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   const proxyProblems = checkProxies(reports, now).slice(0, maxProxyProblems);
   return routedServices.flatMap((service) => {
     const { routes } = getServiceSettings(service.spec);
-    const backends = countBackends(view, service);
+    const tasks = [...view.tasksOfService(service.id)];
+    const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
     return routes.map((route): RouteSummary => {
+      const ready = tasks.filter((task) => isReadyBackend(task) && !isRouteClosed(service, route, task)).length;
+      const portProblems = listPortProblems(service, route, tasks);
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
       const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
@@ -44,25 +49,35 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
         RedirectFrom: route.redirectFrom,
         Port: route.port,
         TLS: route.tls.kind,
-        ...backends,
+        ReadyBackends: ready,
+        DesiredBackends: desired,
         Certificates: certificates.map(convertCertificate),
         Status: getStatus(route, {
           hasFailed: !isServed || certificateProblems.some(({ level }) => level === "error"),
           isPending: certificates.some(({ validity }) => validity === undefined),
-          hasBackends: backends.ReadyBackends > 0,
-          hasProblems: problems.length > 0,
+          hasBackends: ready > 0,
+          hasProblems: problems.length > 0 || portProblems.some(({ isOverdue }) => isOverdue),
         }),
-        Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),
+        Problems: [
+          ...portProblems.map(
+            (closed) => `A task of ${service.spec.Name} is not ready: ${describeClosedPorts(closed)}`,
+          ),
+          ...problems.map(({ title, cause }) => `${title}: ${cause}`),
+        ],
       };
     });
   });
 }
 
-function countBackends(view: View, service: Service): Pick<RouteSummary, "ReadyBackends" | "DesiredBackends"> {
-  const tasks = [...view.tasksOfService(service.id)];
-  const readyTasks = tasks.filter((task) => task.status.state === "running" && isDesiredAlive(task) && !task.away);
-  const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
-  return { ReadyBackends: readyTasks.length, DesiredBackends: desired };
+function isReadyBackend(task: Task): boolean {
+  return task.status.state === "running" && isDesiredAlive(task) && !task.away;
+}
+
+/** Returns at most one entry, because the replicas of a service usually have the same problem. */
+function listPortProblems(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly ClosedPorts[] {
+  const all = tasks.flatMap((task) => (isRouteClosed(service, route, task) && getClosedPorts(service, task)) || []);
+  const worst = all.find(({ isOverdue }) => isOverdue) ?? all[0];
+  return worst === undefined ? [] : [worst];
 }
 
 function getStatus(

@@ -2,9 +2,11 @@ import type { Instant } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
@@ -25,6 +27,7 @@ export function findTaskProblems(view: View, service: Service, now: Instant): re
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)].filter(isReplica);
   const finding =
+    checkRoutePorts(service, tasks) ??
     checkMissingTasks(view, service, tasks, now) ??
     checkPendingSuccessors(view, spec.Name, tasks, now) ??
     checkCrashLoop(view, spec.Name, tasks, now);
@@ -50,6 +53,23 @@ export function countRunning(
     ...findExhaustedTasks(view, service, replicas),
   ];
   return { running, desired: new Set(expectedTasks.map(getSlotKey)).size };
+}
+
+function checkRoutePorts(service: Service, tasks: readonly Task[]): Finding | undefined {
+  const task = tasks.find((candidate) => getClosedPorts(service, candidate)?.isOverdue === true);
+  const closed = task && getClosedPorts(service, task);
+  if (task === undefined || closed === undefined) return undefined;
+  const name = service.spec.Name;
+  const isServed = tasks.some((other) => isAvailable(other) && getClosedPorts(service, other) === undefined);
+  return {
+    level: isServed ? "warning" : "error",
+    title: `${isServed ? `A task of ${name}` : name} does not accept the requests of its route`,
+    cause: describeClosedPorts(closed),
+    since: task.status.timestamp,
+    command: `skein service explain ${name}`,
+    task: task.id,
+    action: { kind: "edit" },
+  };
 }
 
 function checkMissingTasks(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {

@@ -3,6 +3,7 @@ import { getMaximum, omit } from "../../../base/collections.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
@@ -179,7 +180,8 @@ function replaceSpec(
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
   };
-  draft.put("service", holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy }));
+  const next = holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy });
+  draft.put("service", withOlderRoutePorts(draft, service, next));
   return { warnings };
 }
 
@@ -233,7 +235,7 @@ function rollBack(draft: Draft, service: ConfiguredService, context: Context, by
     ...getRollbackStatus(service, "manually requested rollback", now),
     ...getRolledBackJobFields(service, previousSpec, now),
   };
-  draft.put("service", finalizeManualRollback(service, rolledBack));
+  draft.put("service", withOlderRoutePorts(draft, service, finalizeManualRollback(service, rolledBack)));
   return { warnings };
 }
 

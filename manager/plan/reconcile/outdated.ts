@@ -1,4 +1,5 @@
 import type { View } from "../../../model/cluster/view.ts";
+import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
@@ -69,5 +70,9 @@ export function getTaskSpec(service: ConfiguredService): TaskSpec {
  */
 export function isUpToDate(view: View, task: Task): boolean {
   const service = view.service(task.serviceId);
-  return service !== undefined && isReplica(task) && !isOutdated(task, getRequestedService(service), view);
+  if (service === undefined) return false;
+  // The docker CLI stops waiting once enough up-to-date tasks are running, even if the update is still in progress.
+  const isUpdating = service.updateStatus?.state === "updating";
+  if (isUpdating && task.status.state === "running" && getClosedPorts(service, task) !== undefined) return false;
+  return isReplica(task) && !isOutdated(task, getRequestedService(service), view);
 }

@@ -7,6 +7,7 @@ import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
+import { type ClosedPorts, describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareStates,
   exitedOnItsOwn,
@@ -17,6 +18,12 @@ import {
   type TaskRestart,
 } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
+import {
+  isTooLateToRollBack,
+  listUnreachableTasks,
+  needsUpdateStatus,
+  type UnreachableTask,
+} from "../release/closed-ports.ts";
 import {
   type Action,
   mergeResults,
@@ -59,10 +66,14 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
   const dirty = steady.filter((slot) => needsUpdate(slot, input));
-  const running = state === "updating" || state === "rollback_started";
+  const unreachable = listUnreachableTasks(input.slots, service, input.view);
+  const running =
+    state === "updating" ||
+    state === "rollback_started" ||
+    unreachable.some((task) => needsUpdateStatus(task, service));
   if (!running && dirty.length === 0 && !movingSlots.some((slot) => needsUpdate(slot, input))) return stopped;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
-  return mergeResults([stopped, advanceUpdate(input, { dirty, free })]);
+  return mergeResults([stopped, advanceUpdate(input, { dirty, free }, unreachable)]);
 }
 
 /**
@@ -72,14 +83,23 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
 function advanceUpdate(
   input: UpdateInput,
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
+  unreachable: readonly UnreachableTask[],
 ): ReconcileResult {
   const { service, slots, now } = input;
   const currentStatus = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
-  const status = currentStatus ?? { state: "updating", startedAt: now, message: "update in progress" };
+  const [waiting] = dirty.length === 0 ? unreachable : [];
+  const message = waiting === undefined ? "update in progress" : describeClosedPorts(waiting.closed);
+  const status = currentStatus ?? { state: "updating", startedAt: now, message };
   const config = getUpdateConfig(service, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status.startedAt));
   const failure = findFailure(config, input, { dirty, since: status.startedAt });
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
+  // Such a task keeps running and would block the update forever, so no failure action or ratio tolerates it.
+  const overdue = unreachable.find(({ closed }) => closed.isOverdue === true);
+  if (overdue !== undefined) {
+    const action = isTooLateToRollBack(service, status.startedAt) ? { FailureAction: "pause" as const } : config;
+    return { actions: [handleFailure(service, status, action, overdue.task, overdue.closed)], wakeAt: never };
+  }
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
   const remainingParallelism =
@@ -93,7 +113,9 @@ function advanceUpdate(
     ...candidateSteps.filter((step) => step.actions.length === 0),
     ...busyTasks.map((task) => ({ actions: [], wakeAt: getBusyUntil(task, config) })),
   ];
-  return mergeResults(dirty.length > 0 ? steps : [...steps, completeUpdate(input, status, created, config)]);
+  return mergeResults(
+    dirty.length + unreachable.length > 0 ? steps : [...steps, completeUpdate(input, status, created, config)],
+  );
 }
 
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
@@ -298,13 +320,24 @@ function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }
 
-function handleFailure(service: ConfiguredService, status: UpdateStatus, config: UpdateConfig, task: Task): Action {
-  const cause = `due to failure or early termination of task ${task.id}`;
+function handleFailure(
+  service: ConfiguredService,
+  status: UpdateStatus,
+  config: UpdateConfig,
+  task: Task,
+  closed?: ClosedPorts,
+): Action {
+  const failure =
+    closed === undefined ? describeTaskFailure(task) : { cause: describeClosedPorts(closed), taskId: task.id };
+  const cause =
+    closed === undefined
+      ? `due to failure or early termination of task ${task.id}`
+      : `because task ${task.id} is not ready: ${failure.cause}`;
   const wantsRollback = config.FailureAction === "rollback";
   const isRollingBack = status.state === "rollback_started";
   const message = `${wantsRollback && isRollingBack ? "rollback" : "update"} paused ${cause}`;
   const state = isRollingBack ? "rollback_paused" : "paused";
-  const pausedStatus: UpdateStatus = { ...status, state, message, failure: describeTaskFailure(task) };
+  const pausedStatus: UpdateStatus = { ...status, state, message, failure };
   if (wantsRollback && !isRollingBack && service.previousSpec !== undefined) {
     return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused: pausedStatus };
   }

@@ -1,10 +1,12 @@
 import { never } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
+import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import { type HeldService, isHeld } from "../../../model/release/hold.ts";
 import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { groupSlotsByNumber } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
@@ -63,6 +65,12 @@ export function advanceCanaries(
   const activeCanaries = tasks.canaries.filter(isDesiredAlive);
   const exitedCanaries = activeCanaries.filter((task) => exitedOnItsOwn(task) && task.away === undefined);
   if (exitedCanaries.length > 0) return handleExits(exitedCanaries, canary, service);
+  for (const task of activeCanaries) {
+    const closed = getClosedPorts(service, task);
+    if (closed?.isOverdue !== true) continue;
+    const reason = `task ${task.id} is not ready: ${describeClosedPorts(closed)}`;
+    return setStatus(service, failCanaries(service, reason, task.id));
+  }
   const actions = fillSlots(activeCanaries, selectSlots(tasks.replicas, activeCanaries, count), canary, context);
   if (actions.length > 0) return { actions, wakeAt: never };
   return reportProgress(activeCanaries, count, canary, service);
@@ -131,8 +139,11 @@ function reportProgress(
   canary: Canary,
   service: HeldService,
 ): ReconcileResult {
-  if (activeCanaries.filter(isAvailable).length < count) {
-    const error = activeCanaries.find(({ status }) => status.error !== undefined)?.status.error;
+  const [closed] = activeCanaries.flatMap((task) => getClosedPorts(service, task) ?? []);
+  if (activeCanaries.filter(isAvailable).length < count || closed !== undefined) {
+    const error =
+      activeCanaries.find(({ status }) => status.error !== undefined)?.status.error ??
+      (closed && describeClosedPorts(closed));
     const message = error === undefined ? "starting canary tasks" : `a canary task cannot start yet: ${error}`;
     return setPhase(service, "canary_starting", message);
   }

@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { listTcpListeners } from "./listeners.ts";
 
-async function listen(address: string): Promise<number> {
-  const server = createServer().listen(0, address);
+async function listen(address: string, ipv6Only = false): Promise<number> {
+  const server = createServer().listen({ port: 0, host: address, ipv6Only });
   onTestFinished(() => void server.close());
   await once(server, "listening");
   return (server.address() as AddressInfo).port;
@@ -18,7 +18,14 @@ test.each([
   ["::ffff:127.0.0.1", "loopback"],
 ])("classifies a listening socket by its bind address (%s: %s)", async (address, on) => {
   const port = await listen(address);
-  expect(listTcpListeners()).toContainEqual({ port, on });
+  expect(listTcpListeners()).toContainEqual(
+    expect.objectContaining({ port, on, address: address.replace("::ffff:", "") }),
+  );
+});
+
+test.each([true, false])("reports whether a socket refuses IPv4 connections (%s)", async (isIpv6Only) => {
+  const port = await listen("::", isIpv6Only);
+  expect(listTcpListeners()).toContainEqual({ port, on: "all", address: "::", isIpv6Only });
 });
 
 test("returns all listeners from a multi-packet dump and excludes established connections", async () => {

@@ -22,7 +22,7 @@ import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
-import { type OpenPortLister, waitUntilListening } from "./listening.ts";
+import { findClosedPorts, type OpenPortLister, waitUntilListening } from "./listening.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
@@ -139,7 +139,11 @@ export class Executor {
 
   /** Stores the task's latest status report. The report is either new, or was loaded from disk after a restart. */
   recordReport(report: TaskReport): void {
-    this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
+    const record = this.record(report.taskId);
+    const now = this.#options.clock.monotonic();
+    record.update({ report, reportedAt: now });
+    if (report.isStarted === true || report.state === "running")
+      record.update({ startedAt: record.context.startedAt ?? now });
   }
 
   /** Inspects the task's container, and then runs the task's next steps. */
@@ -192,6 +196,7 @@ export class Executor {
   async #runAction(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
     if (action.do === "pull") return await this.#pull(record, signal);
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
+    if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
     const isStart = action.do === "create" || action.do === "start";
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // The task may have changed while the action was waiting for the semaphore. In that case, skip the action and let
@@ -225,6 +230,28 @@ export class Executor {
     } catch (error) {
       if (!signal.aborted) throw error;
     }
+  }
+
+  async #checkRoutePorts(record: TaskRecord, ports: readonly number[]): Promise<void> {
+    const { processes, openPorts, clock } = this.#options;
+    const { container, portCheck, report } = record.context;
+    const found = await findClosedPorts({
+      directory: `${processes}/${container?.pid}`,
+      openPorts,
+      ports,
+      meshAddress: record.item().gatewayAddress,
+      isSelfManaged: container?.network?.isSelfManaged === true,
+    });
+    // If the process is gone, the engine is about to report its exit. A port that was closed must stay closed until then.
+    const { closed = report?.closedPorts?.ports ?? [], listeners = [] } = found ?? portCheck ?? {};
+    record.update({
+      portCheck: {
+        at: clock.monotonic(),
+        checked: ports,
+        closed: closed.filter((port) => ports.includes(port)),
+        listeners,
+      },
+    });
   }
 
   async #runContainerAction(record: TaskRecord, action: Step, signal: AbortSignal): Promise<void> {
