@@ -45,12 +45,23 @@ export function buildProxyState(
     }
   }
   const settings = assignments.get("proxySettings");
-  const { trustedProxies = [], acmeThumbprint } = settings?.kind === "proxySettings" ? settings : {};
+  const {
+    trustedProxies = [],
+    expectsProxyProtocol,
+    acmeThumbprint,
+  } = settings?.kind === "proxySettings" ? settings : {};
+  const self = assignments.get("self");
+  // The leader always sends the certificates that it lists, so only this node can be affected if they are missing.
+  const lacksCertificates = services.some((service) =>
+    service.certificates.some(({ fileId }) => read(fileId) === undefined),
+  );
   return {
     state: {
       routes,
       certificates: [...certificates.values()],
       trustedProxies,
+      expectsProxyProtocol: expectsProxyProtocol === true,
+      isOutOfService: lacksCertificates || (self?.kind === "self" && "isDrained" in self),
       ...(acmeThumbprint !== undefined && { acmeThumbprint }),
     },
     rejections,
@@ -98,6 +109,7 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
   const { hosts, path, stripPath, isHttp2, isSticky, allow, authSecretName, maintenance, redirectFrom, backends } =
     route;
   const isHttps = route.tls.kind !== "off";
+  const usesAcme = route.tls.kind === "auto";
   // Skip unresponsive tasks. If all tasks are unresponsive, use them anyway, because the fault may be on this node.
   const responsiveBackends = backends.filter(({ address }) => !unresponsive.has(address));
   const endpoints = (responsiveBackends.length > 0 ? responsiveBackends : backends).map(({ address, port }) => ({
@@ -111,6 +123,7 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
     hosts,
     path,
     isHttps,
+    usesAcme,
     endpoints,
     replicas,
     stripPath,
@@ -127,6 +140,6 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
   if (redirectFrom.length === 0 || redirectTo === undefined) return [forwardingRoute];
   return [
     forwardingRoute,
-    { id: `${id}/redirect`, hosts: redirectFrom, path, isHttps, endpoints: [], replicas: 0, redirectTo },
+    { id: `${id}/redirect`, hosts: redirectFrom, path, isHttps, usesAcme, endpoints: [], replicas: 0, redirectTo },
   ];
 }

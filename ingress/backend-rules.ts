@@ -31,7 +31,13 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     // segment would wrongly remove "/api%2fx".
     const unencodedPrefixPattern = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
     lines.push(`http-request return status 400 unless { path_reg -i '${unencodedPrefixPattern}' }`);
-    lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);
+    // Browsers resolve relative links against the last slash, so redirect "/docs" to "/docs/". Other requests are
+    // forwarded, because many API and WebSocket clients do not follow redirects.
+    const isBarePrefix = `{ method GET HEAD } { path_reg '^(?:/+[^/]+){${segments}}$' } !{ req.hdr(upgrade) -m found }`;
+    lines.push(`http-request redirect location ${path}/?%[query] code 308 if ${isBarePrefix} { query -m found }`);
+    lines.push(`http-request redirect location ${path}/ code 308 if ${isBarePrefix}`);
+    // Only a trusted proxy can have set this header.
+    lines.push(`http-request set-header X-Forwarded-Prefix %[req.hdr(x-forwarded-prefix),rtrim(/)]${path}`);
     lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
   }
   if (isSticky === true) {
@@ -39,7 +45,11 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     lines.push(`cookie skein${path.replace(/\W/g, "_")}affinity insert indirect nocache httponly dynamic`);
     lines.push("dynamic-cookie-key skein");
   }
-  if (isHttp2 === true) lines.push("default-server proto h2");
+  if (isHttp2 === true) {
+    // HAProxy sends the `:authority` pseudo-header, which gRPC servers require, only if the URI is absolute.
+    lines.push("http-request set-uri %[var(txn.scheme)]://%[req.fhdr(host)]%[pathq]");
+    lines.push("default-server proto h2");
+  }
   return {
     lines,
     ...(users !== undefined && { checkerLinkFile: getCheckerLinkFile(route.id) }),

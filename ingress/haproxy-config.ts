@@ -1,18 +1,31 @@
 import { getAllowListFile } from "./allow-list.ts";
+import { renderClientRules } from "./client-rules.ts";
 import type { Backend, Layout } from "./layout.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import type { ProxyState } from "./proxy-state.ts";
-import { httpsRedirectBackend } from "./route-map.ts";
+import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
 
 /*
  * The generated configuration uses only features of HAProxy 2.4, which is the oldest version in any supported Linux
  * distribution.
+ *
+ * Every request passes through HAProxy twice. The edge accepts clients, and opens a new Unix socket connection to the
+ * router for each request. The router selects the route and the task, and writes the access log. There are two reasons:
+ *
+ * - If a task closes its connection without a response, HAProxy sends status 502 only for the first request of an
+ *   HTTP/1 connection. Otherwise it closes the connection or sends REFUSED_STREAM, and logs nothing. Clients then send
+ *   the request again, even a POST. In the router, every request is the first.
+ * - HAProxy has one retry counter for all kinds of failure. The router retries failed connections many times, because
+ *   nothing has been sent. The edge repeats an idempotent request once.
+ *
+ * The edge must not depend on the routes. After a reload, the edge of an old worker connects to the newest router.
  */
 
 export interface ConfigOptions {
   /** The directory that contains the route map, the certificates and the maintenance pages. */
   readonly configDirectory: string;
   readonly runtimeSocket: string;
+  readonly routerSocket: string;
   /** The addresses to listen on. An IPv6 address is written without brackets. */
   readonly addresses: readonly string[];
   readonly httpPort: number;
@@ -31,17 +44,49 @@ export const accessLogRing = "access";
  */
 const maxConnections = 30_000;
 
+const commonDefaults = [
+  "mode http",
+  `maxconn ${maxConnections}`,
+  "timeout connect 2s",
+  "timeout http-request 15s",
+  "timeout http-keep-alive 75s",
+  // Event streams, gRPC streams and WebSockets may be idle for a long time.
+  "timeout client 1h",
+  "timeout server 1h",
+  "timeout tunnel 1h",
+  "timeout client-fin 30s",
+];
+
+/** Load balancers can request this path with any host name, or with none. */
+const healthPath = "/.well-known/skein/health";
+
+/**
+ * The router sends this response instead of status 502, so that the edge does not repeat a request to which the task
+ * itself responded with 502. `retry-on` accepts only a few status codes. Of these, 425 already asks for a repetition.
+ */
+const noResponseStatus = 425;
+const noResponseHeader = "skein-no-response";
+export const noResponseFile = "no-response.http";
+export const noResponseMessage = `HTTP/1.1 ${noResponseStatus} Too Early\r\n${noResponseHeader}: 1\r\ncontent-length: 0\r\n\r\n`;
+
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
-  const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
+  const { configDirectory, runtimeSocket, routerSocket, addresses, httpPort, httpsPort, threads } = options;
   // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context for every certificate on every
   // `bind` line.
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
+  const mapFile = `${configDirectory}/${routeMapFile}`;
   return [
     renderSection("global", [
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
-      `maxconn ${maxConnections}`,
+      `maxconn ${2 * maxConnections}`,
+      // Accept the edge's connections as fast as it opens them. If the router's backlog is full, requests fail.
+      "tune.maxaccept -1",
+      // The headers of a message must fit into one buffer. This size leaves room for 32 KiB, plus HAProxy's overhead
+      // per header and the headers that the proxy adds.
+      "tune.bufsize 40960",
+      "tune.http.maxhdr 320",
       "no strict-limits",
       // Disable SO_REUSEPORT. Otherwise, the kernel would silently split connections between this proxy and any other
       // HAProxy that runs as the same user.
@@ -57,38 +102,51 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...(state.routes.some(({ users }) => users !== undefined) ? [renderPasswordScriptLine(configDirectory)] : []),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
+    renderSection("defaults", commonDefaults),
+    renderSection("listen edge", [
+      bind(httpPort),
+      `${bind(httpsPort)} ${tls}`,
+      ...renderClientRules(state),
+      "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
+      "retries 1",
+      `retry-on ${noResponseStatus}`,
+      `http-response return status 502 default-errorfiles if { status ${noResponseStatus} } { res.hdr(${noResponseHeader}) -m found }`,
+      "option http-server-close",
+      "http-reuse never",
+      // The router's timeout must expire first, so that the access log shows status 504.
+      "timeout server 61m",
+      `server router unix@${routerSocket}`,
+    ]),
+    // These defaults apply to the router and to the backends of the routes.
     renderSection("defaults", [
-      "mode http",
+      ...commonDefaults,
       "balance roundrobin",
-      "timeout connect 2s",
-      "timeout http-request 15s",
-      "timeout http-keep-alive 75s",
-      // Event streams, gRPC streams and WebSockets may be idle for a long time.
-      "timeout client 1h",
-      "timeout server 1h",
-      "timeout tunnel 1h",
-      "timeout client-fin 30s",
       "retries 10",
       "option redispatch 1",
-      "retry-on conn-failure empty-response",
+      "retry-on conn-failure",
+      `errorfile 502 ${configDirectory}/${noResponseFile}`,
+      // The edge closes its connection when the client cancels the request.
+      "option abortonclose",
+      // Every request is the first on its connection from the edge. By default, HAProxy would open a new connection to
+      // the task for such a request.
+      "http-reuse always",
       // Enable TCP keepalives, because a host that loses power does not close its connections. These options detect the
-      // dead connections within seconds.
+      // dead connections within seconds, unless data is unacknowledged: see `IngressProxy.abortRequests`. `tcp-ut`
+      // would cover that case, but it also aborts an upload that the application does not read for a while.
       "option srvtcpka",
       "srvtcpka-idle 2s",
       "srvtcpka-intvl 1s",
       "srvtcpka-cnt 3",
-      // Close idle connections to a task before the application closes them. For example, Node.js servers close idle
-      // connections after 5 seconds.
-      "default-server tcp-ut 4s pool-purge-delay 1s",
     ]),
-    renderSection("frontend ingress", [
-      bind(httpPort),
-      `${bind(httpsPort)} ${tls}`,
+    renderSection("frontend router", [
+      `bind unix@${routerSocket} mode 600`,
       `log ring@${accessLogRing} len 2048 local0`,
       "option dontlognull",
-      'log-format "%b %Ts.%ms %[var(txn.client)] %ST %B %Ta %si %HM %{+E}[var(txn.url)]"',
-      ...renderClientRules(state.trustedProxies),
-      ...renderRoutingRules(state, `${configDirectory}/${routeMapFile}`),
+      'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts %B %Ta %si %HM %{+E}[var(txn.url)]"',
+      "http-request set-var(txn.client) req.hdr_ip(x-real-ip)",
+      "http-request set-var(txn.scheme) req.hdr(x-forwarded-proto)",
+      ...renderHealthRules(mapFile),
+      ...renderRoutingRules(state, mapFile),
     ]),
     renderSection(`backend ${httpsRedirectBackend}`, [
       `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
@@ -99,36 +157,37 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
   ].join("");
 }
 
-/** Determines the client's address and scheme, and replaces the headers that a client could forge. */
-function renderClientRules(trustedProxies: readonly string[]): readonly string[] {
-  const hasTrustedProxies = trustedProxies.length > 0;
-  const trustedProxyRules = [
-    ...trustedProxies.flatMap((block) => [
-      `acl from_proxy src ${block}`,
-      `acl client_is_proxy var(txn.client) -m ip ${block}`,
-    ]),
-    // The client is the last address in X-Forwarded-For that is not a trusted proxy.
-    ...[1, 2, 3, 4].map(
-      (hop) => `http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-${hop}) if client_is_proxy`,
-    ),
-    "http-request set-var(txn.scheme) str(https) if from_proxy { req.hdr(x-forwarded-proto) -i https }",
-  ];
+function renderHealthRules(mapFile: string): readonly string[] {
+  const respond = (status: number, text: string): string =>
+    `http-request return status ${status} content-type text/plain string "${text}\\n" hdr Cache-Control no-store if { path ${healthPath} }`;
   return [
-    "http-request set-var(txn.client) src",
-    "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
-    ...(hasTrustedProxies ? trustedProxyRules : []),
-    // Also delete these headers if they are spelled with underscores, because CGI and WSGI applications treat "_" and
-    // "-" in header names as equal.
-    "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",
-    "http-request add-header X-Forwarded-For %[var(txn.client)]",
-    "http-request add-header X-Real-IP %[var(txn.client)]",
-    "http-request add-header X-Forwarded-Proto %[var(txn.scheme)]",
-    "http-request add-header X-Forwarded-Host %[req.fhdr(host)]",
+    `${respond(503, "out of service")} { str(${outOfServiceKey}),map_beg(${mapFile}) -m found }`,
+    respond(200, "ok"),
   ];
 }
 
-function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
-  const acmeChallengeCondition = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
+/** Responds to ACME HTTP-01 challenges, except for hosts whose certificates Skein does not order. */
+function renderChallengeRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
+  const lookUp = (prefix: string, variable: string): string =>
+    `str(${challengeScheme}://${prefix}),concat(,${variable},/),map_beg(${mapFile})`;
+  return [
+    "http-request set-var(txn.is_challenge) bool(1) if { path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }",
+    "acl is_challenge var(txn.is_challenge) -m found",
+    "http-request set-var(txn.parent) var(txn.host),field(2,.,0) if is_challenge",
+    `http-request set-var(txn.responder) ${lookUp("*.", "txn.parent")} if is_challenge`,
+    `http-request set-var(txn.responder) ${lookUp("", "txn.host")} if is_challenge`,
+    // Also respond for an unknown host, because the order can start before this node has received the route.
+    ...(acmeThumbprint === undefined
+      ? []
+      : [
+          `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if is_challenge !{ var(txn.responder) -m str ${challengeResponders.task} }`,
+        ]),
+    // Look up the route's HTTPS entry, so that the challenge is not redirected.
+    "http-request set-var(txn.scheme) str(https) if is_challenge",
+  ];
+}
+
+function renderRoutingRules(state: ProxyState, mapFile: string): readonly string[] {
   const normalizedPath = "path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)";
   const routeLookupExpression = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
@@ -150,13 +209,7 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
     // Block upgrades to HTTP/2. An upgraded connection is an opaque tunnel, through which the client could request any
     // path from the task.
     "http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }",
-    // A non-idempotent request, such as a POST, is retried only if it was never sent to a task.
-    "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
-    ...(acmeThumbprint === undefined
-      ? []
-      : [
-          `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if !{ ssl_fc } ${acmeChallengeCondition}`,
-        ]),
+    ...renderChallengeRules(state, mapFile),
     `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${routeLookupExpression}`,
     "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
     `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${routeLookupExpression} if { var(txn.domain) -m found }`,
@@ -164,6 +217,16 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
     "default_backend not-found",
   ];
 }
+
+const taskOptions = [
+  // Take a task out of rotation as soon as a connection fails, and probe its port until it accepts connections again.
+  // HAProxy pauses between retries only in some cases. A request could otherwise use up all its retries at once on
+  // crashed tasks, instead of waiting on the placeholder.
+  "check inter 24h fastinter 500ms downinter 500ms rise 1 fall 1 observe layer4 error-limit 1 on-error mark-down",
+  // Close an idle connection within about a second, before the application closes it. A POST that is sent while the
+  // application closes the connection fails. For example, Gunicorn closes idle connections after 2 seconds.
+  "pool-purge-delay 250ms",
+].join(" ");
 
 export function renderBackends(layout: Layout, configDirectory: string): string {
   return layout.map((backend) => renderBackend(backend, configDirectory)).join("");
@@ -184,7 +247,7 @@ function renderBackend(backend: Backend, configDirectory: string): string {
     ...lines,
     ...slots.map(
       ({ endpoint, isEnabled }, index) =>
-        `server s${index} ${endpoint}${index === 0 ? " backup" : ""}${isEnabled ? "" : " disabled"}`,
+        `server s${index} ${endpoint} ${index === 0 ? "backup" : taskOptions}${isEnabled ? "" : " disabled"}`,
     ),
   ]);
 }

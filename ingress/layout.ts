@@ -45,9 +45,8 @@ export interface LayoutChange {
  * A placeholder endpoint on which no server listens. While a route has no tasks, HAProxy tries to connect to this
  * endpoint once a second. Each request therefore waits until a task is available or the retries run out.
  *
- * The placeholder is always the first slot of a backend. It is configured as a backup server, because HAProxy skips the
- * retry delay if a backend has two active servers. If the placeholder were active, a request to a crashed task would
- * use up all its retries at once.
+ * The placeholder is always the first slot of a backend. It is configured as a backup server, so it is used only if
+ * no task accepts connections.
  */
 const placeholderEndpoint = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };

@@ -4,6 +4,10 @@ export interface ProxyState {
   readonly certificates: readonly ProxyCertificate[];
   /** CIDR blocks of proxies, such as a CDN, whose X-Forwarded-* headers are accepted. */
   readonly trustedProxies: readonly string[];
+  /** If true, connections from trusted proxies must start with a PROXY protocol header. */
+  readonly expectsProxyProtocol?: boolean;
+  /** If true, the health check fails, so that load balancers send no more requests. Routes are still served. */
+  readonly isOutOfService?: boolean;
   /** The thumbprint of the cluster's ACME account key. With it, any node can respond to any HTTP-01 challenge. */
   readonly acmeThumbprint?: string;
 }
@@ -20,6 +24,8 @@ export interface ProxyRoute {
   readonly path: string;
   /** If true, the route is served over HTTPS, and plain HTTP requests are redirected. */
   readonly isHttps: boolean;
+  /** If true, Skein orders the certificates for the hosts, so the proxy responds to their ACME challenges. */
+  readonly usesAcme?: boolean;
   /** The tasks that may receive new requests. */
   readonly endpoints: readonly Endpoint[];
   /**

@@ -1,17 +1,25 @@
 import type { Layout } from "./layout.ts";
-import type { ProxyRoute } from "./proxy-state.ts";
+import type { ProxyState } from "./proxy-state.ts";
 
-/** Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's URL. */
+/**
+ * Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's URL. The
+ * map also holds the other settings that change without a reload.
+ */
 export type RouteMap = Readonly<Record<string, string>>;
 
 export const httpsRedirectBackend = "https-redirect";
+/** The key "acme://host/" selects who responds to the host's ACME challenges. */
+export const challengeScheme = "acme";
+export const challengeResponders = { proxy: "proxy", task: "task" } as const;
+/** The health check fails while this key exists. */
+export const outOfServiceKey = "out-of-service";
 
-export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): RouteMap {
+export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: Layout): RouteMap {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
-  const map: Record<string, string> = {};
-  for (const { id, hosts, path, isHttps } of routes) {
+  const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
+  for (const { id, hosts, path, isHttps, usesAcme } of routes) {
     const backend = backends.get(id);
     if (backend === undefined) continue;
     for (const host of hosts) {
@@ -20,6 +28,10 @@ export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): R
       // route with a shorter prefix, and bypass this route's allow list and authentication.
       map[`https://${url}`] ??= backend;
       map[`http://${url}`] ??= isHttps ? httpsRedirectBackend : backend;
+      const challengeKey = `${challengeScheme}://${host}/`;
+      // The certificate of a wildcard is never ordered with an HTTP challenge.
+      if (usesAcme === true && !host.startsWith("*")) map[challengeKey] = challengeResponders.proxy;
+      else map[challengeKey] ??= challengeResponders.task;
     }
   }
   return map;

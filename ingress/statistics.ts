@@ -1,4 +1,4 @@
-import type { AccessLogEntry, RouteStatistics } from "../model/http/node-status.ts";
+import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http/node-status.ts";
 
 export interface SlotUsage {
   /** "backend/server". */
@@ -7,54 +7,77 @@ export interface SlotUsage {
   readonly connections: number;
 }
 
-/**
- * Parses the CSV output of `show stat`, and returns the statistics keyed by backend name. Columns are looked up by
- * name, because they differ between HAProxy versions.
- */
-export function parseBackendStatistics(csv: string): ReadonlyMap<string, RouteStatistics> {
+/** Parses the CSV output of `show stat`. Columns are looked up by name, because they differ between HAProxy versions. */
+function parseRows(csv: string): readonly ((column: string) => string)[] {
   const [header = "", ...lines] = csv.trim().split("\n");
-  const columns = header.replace("# ", "").split(",");
-  const [requests = 0, status4xx = 0, status5xx = 0, latency = 0] = ["req_tot", "hrsp_4xx", "hrsp_5xx", "rtime"].map(
-    (name) => columns.indexOf(name),
+  const columns = new Map(
+    header
+      .replace("# ", "")
+      .split(",")
+      .map((name, index) => [name, index]),
   );
+  return lines.map((line) => {
+    const cells = line.split(",");
+    return (column) => cells[columns.get(column) ?? -1] ?? "";
+  });
+}
+
+/** Parses the output of `show stat` for backends, and returns the statistics keyed by backend name. */
+export function parseBackendStatistics(csv: string): ReadonlyMap<string, RouteStatistics> {
   return new Map(
-    lines.map((line) => {
-      const cells = line.split(",");
-      const read = (column: number): number => Number(cells[column]) || 0;
-      return [
-        cells[0] ?? "",
-        {
-          requests: read(requests),
-          responses4xx: read(status4xx),
-          responses5xx: read(status5xx),
-          latencyMs: read(latency),
-        },
-      ];
-    }),
+    parseRows(csv).map((read) => [
+      read("pxname"),
+      {
+        requests: Number(read("req_tot")),
+        responses4xx: Number(read("hrsp_4xx")),
+        responses5xx: Number(read("hrsp_5xx")),
+        latencyMs: Number(read("rtime")),
+      },
+    ]),
   );
 }
 
-/** Parses the output of `show servers conn`, and returns the slots that have connections in use. */
+/** Parses the output of `show stat` for the servers of one backend. Skips the placeholder and the disabled slots. */
+export function parseTaskTraffic(csv: string, workerPid: number): readonly TaskTraffic[] {
+  return parseRows(csv)
+    .filter((read) => read("bck") === "0" && !read("status").startsWith("MAINT"))
+    .map((read) => ({
+      address: read("addr").split(":")[0] ?? "",
+      epoch: `${workerPid}/${read("pxname")}/${read("svname")}`,
+      attempts: Number(read("stot")),
+      responses: ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].reduce(
+        (sum, kind) => sum + Number(read(`hrsp_${kind}`)),
+        0,
+      ),
+      responses5xx: Number(read("hrsp_5xx")),
+      active: Number(read("scur")),
+      isUnreachable: read("status").startsWith("DOWN"),
+    }));
+}
+
+/** Parses the output of `show servers conn`, and returns the routes' slots that have connections in use. */
 export function parseBusySlots(output: string): readonly SlotUsage[] {
   return output.split("\n").flatMap((line) => {
     const [slot = "", , address = "", , , , used] = line.split(" ", 7);
-    return !line.startsWith("#") && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
+    return /^b\d+\//.test(slot) && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
   });
 }
 
 /**
- * Parses an access log line, as written by the frontend's `log-format`. Returns undefined if the request matched no
+ * Parses an access log line, as written by the router's `log-format`. Returns undefined if the request matched no
  * route.
  */
 export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, string>): AccessLogEntry | undefined {
-  const [backend = "", seconds, client = "", status, bytes, duration, task, method = "", ...url] = line.split(" ");
+  const [backend = "", seconds, client = "", result = "", bytes, duration, task, method = "", ...url] = line.split(" ");
   const routeId = routeIds.get(backend);
   if (routeId === undefined || url.length === 0) return undefined;
+  const [status, terminationState = ""] = result.split("/");
   return {
     routeId,
     time: Math.round(Number(seconds) * 1_000),
     client,
-    status: Number(status),
+    // In these states, the client left before the response. The status that HAProxy then logs depends on its version.
+    status: /^C[CHQ]/.test(terminationState) ? -1 : Number(status),
     bytes: Number(bytes),
     durationMs: Number(duration),
     taskAddress: task === "-" ? undefined : task,

@@ -17,7 +17,7 @@ const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
 const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
 const pemBlockPattern = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
 /**
- * The maximum size of a maintenance page. HAProxy must fit the page and its response headers into one 16 KiB buffer.
+ * The maximum size of a maintenance page. HAProxy must fit the page and its response headers into one buffer.
  */
 const maxPageBytes = 14_000;
 
@@ -34,10 +34,11 @@ export function validateState(state: ProxyState): {
     if (reason !== undefined) rejections.push({ kind, id, reason });
     return reason === undefined;
   };
-  const { acmeThumbprint = "" } = state;
+  const { acmeThumbprint = "", ...rest } = state;
   return {
     rejections,
     state: {
+      ...rest,
       routes: state.routes.flatMap((route) =>
         acceptOrRecordRejection("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
       ),
@@ -57,8 +58,8 @@ export function validateState(state: ProxyState): {
  * be unsafe: its requests would match a shorter prefix or a wildcard, and bypass its allow list and authentication. No
  * replacement is returned if the hosts or the path are invalid.
  */
-export function toUnavailableRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
-  const unavailableRoute = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };
+export function toUnavailableRoute({ id, hosts, path, isHttps, usesAcme = false }: ProxyRoute): readonly ProxyRoute[] {
+  const unavailableRoute = { id, hosts, path, isHttps, usesAcme, endpoints: [], replicas: 0 };
   return findRouteError(unavailableRoute) === undefined ? [unavailableRoute] : [];
 }
 

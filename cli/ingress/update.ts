@@ -40,6 +40,7 @@ export const update = command({
     "dns-resolver": stringFlag(
       "DNS resolver used to check DNS records before ACME validation (IP[:PORT]) (default: the leader's resolver)",
     ),
+    "proxy-protocol": stringFlag('Require the PROXY protocol from trusted proxies ("on", "off") (default "off")'),
     "trusted-proxy-add": stringListFlag("Accept X-Forwarded-* headers from an address or subnet"),
     "trusted-proxy-rm": stringListFlag("Remove a trusted proxy"),
   },
@@ -58,6 +59,7 @@ export const update = command({
       DnsTsigKey: values["dns-tsig-key"],
       DnsTsigAlgorithm: values["dns-tsig-algorithm"],
       DnsResolver: values["dns-resolver"],
+      ProxyProtocol: values["proxy-protocol"],
       TrustedProxiesAdd: values["trusted-proxy-add"],
       TrustedProxiesRemove: values["trusted-proxy-rm"],
     };

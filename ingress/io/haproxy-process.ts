@@ -73,7 +73,7 @@ export class HaproxyProcess {
   async waitUntilSettled(): Promise<number | undefined> {
     await waitUntil(
       "respond",
-      async () => (await this.findMaster()) === undefined || (await this.#listWorkers().catch(() => [])).length > 0,
+      async () => (await this.findMaster()) === undefined || (await this.listWorkers().catch(() => [])).length > 0,
     );
     return await this.findMaster();
   }
@@ -83,7 +83,7 @@ export class HaproxyProcess {
     const master = await this.waitUntilSettled();
     // List the current workers before the reload, so that they are not mistaken for the new worker. They may keep
     // responding on the runtime socket for a while.
-    const previousWorkers = master === undefined ? [] : await this.#listWorkers();
+    const previousWorkers = master === undefined ? [] : await this.listWorkers();
     if (master === undefined) {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
       if (failure !== undefined) throw new Error(`failed to start HAProxy: ${failure}`);
@@ -103,10 +103,8 @@ export class HaproxyProcess {
     return pid === undefined ? undefined : Number(pid);
   }
 
-  /** Sends a command to the current worker and to the old workers that still serve connections from before a reload. */
-  async sendToAllWorkers(command: string): Promise<readonly string[]> {
-    const workers = await this.#listWorkers();
-    return await Promise.all(workers.map((pid) => sendCommand(this.#masterSocket, `@!${pid} ${command}`)));
+  sendToWorker(pid: number, command: string): Promise<string> {
+    return sendCommand(this.#masterSocket, `@!${pid} ${command}`);
   }
 
   async stop(): Promise<void> {
@@ -119,7 +117,8 @@ export class HaproxyProcess {
     });
   }
 
-  async #listWorkers(): Promise<readonly number[]> {
+  /** Returns the current worker, and the old workers that still serve connections from before a reload. */
+  async listWorkers(): Promise<readonly number[]> {
     const table = await sendCommand(this.#masterSocket, "show proc");
     return [...table.matchAll(/^(\d+) +worker /gm)].map(([, pid]) => Number(pid));
   }

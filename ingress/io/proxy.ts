@@ -1,6 +1,12 @@
 import { hash } from "node:crypto";
 import { getErrorMessage } from "../../base/error.ts";
-import type { AccessLogEntry, Rejection, RouteCounters, RouteStatistics } from "../../model/http/node-status.ts";
+import type {
+  AccessLogEntry,
+  Rejection,
+  RouteCounters,
+  RouteStatistics,
+  TaskTraffic,
+} from "../../model/http/node-status.ts";
 import { diffAllowLists } from "../allow-list.ts";
 import {
   accessLogRing,
@@ -12,7 +18,13 @@ import {
 import { createLayout, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
-import { parseAccessLogLine, parseBackendStatistics, parseBusySlots } from "../statistics.ts";
+import {
+  parseAccessLogLine,
+  parseBackendStatistics,
+  parseBusySlots,
+  parseTaskTraffic,
+  type SlotUsage,
+} from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { PasswordCheckers } from "./password-checkers.ts";
@@ -20,7 +32,7 @@ import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.t
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 
 export interface ProxyOptions
-  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
+  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket" | "routerSocket">,
     Pick<HaproxyProcessOptions, "binary" | "user"> {
   /**
    * The directory for the proxy's files. It should be on a memory-backed file system, and HAProxy's user must have
@@ -107,10 +119,43 @@ export class IngressProxy {
    * does not respond then.
    */
   async listBusyAddresses(): Promise<ReadonlySet<string>> {
-    if ((await this.#process.findMaster()) === undefined) return new Set();
-    const outputs = await this.#process.sendToAllWorkers("show servers conn");
-    if (outputs.length === 0) throw new Error("HAProxy is reloading");
-    return new Set(outputs.flatMap(parseBusySlots).map(({ address }) => address));
+    return new Set((await this.#listBusySlots()).map(({ address }) => address));
+  }
+
+  /**
+   * Fails the requests that are open to these tasks, as if the tasks had closed the connections. Call this for tasks on
+   * a failed node, because the kernel retransmits unacknowledged data for about 15 minutes. Throws during a reload.
+   */
+  async abortRequests(addresses: ReadonlySet<string>): Promise<void> {
+    for (const { workerPid, slot, address } of await this.#listBusySlots()) {
+      if (addresses.has(address)) await this.#process.sendToWorker(workerPid, `shutdown sessions server ${slot}`);
+    }
+  }
+
+  async #listBusySlots(): Promise<readonly (SlotUsage & { readonly workerPid: number })[]> {
+    if ((await this.#process.findMaster()) === undefined) return [];
+    const workerPids = await this.#process.listWorkers();
+    if (workerPids.length === 0) throw new Error("HAProxy is reloading");
+    const slots = workerPids.map(async (workerPid) =>
+      parseBusySlots(await this.#process.sendToWorker(workerPid, "show servers conn")).map((slot) => ({
+        ...slot,
+        workerPid,
+      })),
+    );
+    return (await Promise.all(slots)).flat();
+  }
+
+  /** Returns the counters of each task in the routes whose IDs start with `routeIdPrefix`. */
+  async getTaskTraffic(routeIdPrefix: string): Promise<readonly TaskTraffic[]> {
+    const applied = this.#appliedSnapshot;
+    if (applied === undefined) return [];
+    const commands = applied.layout
+      .filter(({ routeId, isRetired }) => isRetired !== true && routeId?.startsWith(routeIdPrefix) === true)
+      .map(({ name }) => `show stat ${name} 4 -1`);
+    const output = await sendCommand(this.#process.runtimeSocket, ["show info", ...commands].join(";"));
+    const [info = "", ...tables] = output.split(/^(?=# pxname)/m);
+    if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
+    return tables.flatMap((csv) => parseTaskTraffic(csv, applied.workerPid));
   }
 
   /** Returns the statistics of each route, by route ID. */
@@ -285,11 +330,15 @@ export class IngressProxy {
   }
 
   #createSnapshot(state: ProxyState, layout: Layout): Snapshot {
-    const paths = { configDirectory: this.#files.configDirectory, runtimeSocket: this.#process.runtimeSocket };
+    const paths = {
+      configDirectory: this.#files.configDirectory,
+      runtimeSocket: this.#process.runtimeSocket,
+      routerSocket: `${this.#files.runDirectory}/router.sock`,
+    };
     return {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),
       layout,
-      routeMap: createRouteMap(state.routes, layout),
+      routeMap: createRouteMap(state, layout),
       certificates: Object.fromEntries(state.certificates.map(({ host, pem }) => [host, hash("sha256", pem)])),
     };
   }

@@ -20,7 +20,7 @@ test("routes by host, wildcard and the longest path prefix", async () => {
     "shop.test/": "shop /",
     "SHOP.test.:80/a": "shop /a",
     "shop.test/api/v10": "shop /api/v10",
-    "shop.test/api/v1": "api /",
+    "shop.test/api/v1/": "api /",
     "shop.test/api/v1/users?page=2": "api /users?page=2",
     "eu.shop.test/api/v1": "wild /api/v1",
     "a.eu.shop.test/": "404 page not found\n",
@@ -196,7 +196,7 @@ test("serves a maintenance page exactly as written", async () => {
 test("responds to an ACME HTTP-01 challenge only if the token in the path is valid", async () => {
   const { apply, get } = createProxy();
   const acmeThumbprint = "t".repeat(43);
-  await apply([createRoute("shop.test", [], { isHttps: true })], { acmeThumbprint });
+  await apply([createRoute("shop.test", [], { isHttps: true, usesAcme: true })], { acmeThumbprint });
   expect((await get("http://shop.test/.well-known/acme-challenge/To-ken_1")).body).toBe(`To-ken_1.${acmeThumbprint}`);
   expect((await get("http://shop.test/.well-known/acme-challenge/<script>")).status).toBe(308);
 });

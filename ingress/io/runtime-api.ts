@@ -2,7 +2,7 @@ import { createConnection } from "node:net";
 import { text } from "node:stream/consumers";
 
 const timeoutMs = 10_000;
-/** The maximum length of one line of commands, which must fit into HAProxy's 16 KiB buffer. */
+/** The maximum length of one line of commands, which must fit into one of HAProxy's buffers. */
 const maxLineLength = 8_000;
 
 /** Sends one line to a socket of HAProxy's runtime API, and returns the complete response. */

@@ -28,6 +28,8 @@ export interface Ingress {
 export interface IngressSettings {
   /** The CIDR blocks of trusted proxies. X-Forwarded-* headers are accepted only from these addresses. */
   readonly trustedProxies?: readonly string[];
+  /** Whether connections from trusted proxies start with a PROXY protocol header. Defaults to "off". */
+  readonly proxyProtocol?: "on" | "off";
   /** The URL of the ACME directory. Defaults to `defaultAcmeDirectory`. */
   readonly acmeDirectory?: string;
   readonly acmeEmail?: string;

@@ -2,6 +2,8 @@
 export const proxyStatusTopic = "proxyStatus";
 /** The topic of an `AccessLogRequest`. The node replies with a list of `AccessLogEntry` objects, oldest first. */
 export const accessLogTopic = "accessLog";
+/** The topic of a `TaskTrafficRequest`. The node replies with one `TaskTraffic` object per route and task. */
+export const taskTrafficTopic = "taskTraffic";
 
 export interface ProxyStatus {
   /** The ACME account thumbprint that the proxy currently uses in its responses to challenges. */
@@ -21,6 +23,30 @@ export interface AccessLogRequest {
   readonly endedAfter?: number;
   /** The maximum number of entries to return. The newest entries are returned. */
   readonly limit: number;
+}
+
+export interface TaskTrafficRequest {
+  readonly serviceId: string;
+}
+
+/**
+ * The counters of one task in one route of a node's proxy. They do not start at zero, so only the difference between
+ * two readings with the same `address` and `epoch` is meaningful.
+ */
+export interface TaskTraffic {
+  /** The task's mesh address. */
+  readonly address: string;
+  /** Changes when the counters are reset. */
+  readonly epoch: string;
+  /** The requests that the proxy sent or tried to send, including requests that another task served in the end. */
+  readonly attempts: number;
+  /** The attempts for which the task sent response headers. */
+  readonly responses: number;
+  readonly responses5xx: number;
+  /** The requests, streams and WebSockets that are open now. */
+  readonly active: number;
+  /** True from a failed connection until the task accepts connections again. The task gets no requests in between. */
+  readonly isUnreachable: boolean;
 }
 
 /** The problems that prevent a node's proxy from serving some or all of its routes. Stored in `NodeDescription`. */
@@ -52,6 +78,7 @@ export interface RouteStatistics extends RouteCounters {
   readonly latencyMs: number;
 }
 
+/** One delivery of a request. A request that the proxy has repeated has two entries. */
 export interface AccessLogEntry {
   readonly routeId: string;
   /** Milliseconds since the Unix epoch. */

@@ -44,6 +44,8 @@ export interface ProxyFileItem {
 interface ProxySettingsItem {
   readonly kind: "proxySettings";
   readonly trustedProxies: readonly string[];
+  /** Set if connections from trusted proxies start with a PROXY protocol header. */
+  readonly expectsProxyProtocol?: true;
   readonly acmeThumbprint?: string;
 }
 

@@ -51,6 +51,7 @@ const rules: Readonly<Record<ScalarSetting, Rule>> = {
     expected: "IP or IP:PORT, such as 192.0.2.53:53",
     accepts: (value) => isIpAddress(parseServerAddress(value)?.host ?? ""),
   },
+  proxyProtocol: oneOf(["on", "off"]),
 };
 
 // The cast is safe because `rules` has exactly these keys.

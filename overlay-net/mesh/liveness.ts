@@ -38,6 +38,11 @@ export class LivenessTracker {
     }
   }
 
+  /** Moves the next probe of these nodes forward. */
+  probeNow(nodeIndexes: ReadonlySet<number>, now: MonotonicTime): void {
+    for (const [nodeIndex, node] of this.#nodes) if (nodeIndexes.has(nodeIndex)) node.dueAt = Math.min(node.dueAt, now);
+  }
+
   get silent(): ReadonlySet<number> {
     return new Set(
       [...this.#nodes].filter(([, { misses }]) => misses >= maxMissedProbes).map(([nodeIndex]) => nodeIndex),
@@ -95,6 +100,40 @@ export class LivenessTracker {
   #recordResult(nodeIndex: number, change: Partial<ProbeState>): void {
     const node = this.#nodes.get(nodeIndex);
     if (node !== undefined) Object.assign(node, change, { isInFlight: false });
+  }
+}
+
+/** Longer than a task is drained, plus the time until its node is found to be unresponsive. */
+const removedBackendMs = 60_000;
+
+/**
+ * Tracks the proxy's current and recently removed backends. A removed backend can still have open requests. Only a probe
+ * shows whether these requests can finish: a node is also marked as down if only its `skeind` has stopped.
+ */
+export class RecentProxyBackends {
+  /** The time until which each address is listed. */
+  readonly #deadlines = new Map<string, MonotonicTime>();
+
+  /** Sets the current backends, and returns the backends that this call has removed. */
+  update(addresses: readonly string[], now: MonotonicTime): readonly string[] {
+    const current = new Set(addresses);
+    const removed = [...this.#deadlines.keys()].filter(
+      (address) => this.#deadlines.get(address) === Number.POSITIVE_INFINITY && !current.has(address),
+    );
+    for (const address of removed) this.#deadlines.set(address, now + removedBackendMs);
+    for (const address of current) this.#deadlines.set(address, Number.POSITIVE_INFINITY);
+    return removed;
+  }
+
+  /** Returns true if any address has expired. */
+  expire(now: MonotonicTime): boolean {
+    const { size } = this.#deadlines;
+    for (const [address, deadline] of this.#deadlines) if (deadline <= now) this.#deadlines.delete(address);
+    return this.#deadlines.size < size;
+  }
+
+  get addresses(): readonly string[] {
+    return [...this.#deadlines.keys()];
   }
 }
 

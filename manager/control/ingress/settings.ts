@@ -81,6 +81,11 @@ function validateCombination(settings: IngressSettings): void {
     if (settings[name] === undefined) throw invalid(`${by} requires ${describeSetting(name)}`);
   };
   const { acmeEabKeyId, acmeEabSecret, acmeChallenge, dnsProvider, dnsSecret } = settings;
+  if (settings.proxyProtocol === "on" && settings.trustedProxies === undefined) {
+    throw invalid(
+      `${describeSetting("proxyProtocol")} requires a trusted proxy: add the load balancer's addresses with --trusted-proxy-add, or pass --proxy-protocol off`,
+    );
+  }
   if (acmeEabKeyId !== undefined) requireSetting("acmeEabSecret", describeSetting("acmeEabKeyId"));
   if (acmeEabSecret !== undefined) requireSetting("acmeEabKeyId", describeSetting("acmeEabSecret"));
   if (acmeChallenge === "dns-01") requireSetting("dnsProvider", "the dns-01 challenge");

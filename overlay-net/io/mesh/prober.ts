@@ -8,6 +8,7 @@ import {
   getBackendNodeIndexes,
   getProbeAddress,
   LivenessTracker,
+  RecentProxyBackends,
   withoutUnresponsiveBackends,
 } from "../../mesh/liveness.ts";
 
@@ -29,6 +30,7 @@ const port = 9;
 export class Prober {
   readonly #options: ProberOptions;
   readonly #livenessTracker = new LivenessTracker();
+  readonly #proxyBackends = new RecentProxyBackends();
   readonly #openSockets = new Set<Socket>();
   #desired: DesiredDataPlane | undefined;
   #unresponsiveNodeIndexes: ReadonlySet<number> = new Set();
@@ -42,14 +44,21 @@ export class Prober {
   /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
   filterUnresponsive(desired: DesiredDataPlane): DesiredDataPlane {
     this.#desired = desired;
-    this.#livenessTracker.watch(getBackendNodeIndexes(desired), realClock.monotonic());
+    const now = realClock.monotonic();
+    const removedBackends = this.#proxyBackends.update(desired.proxyBackends ?? [], now);
+    this.#proxyBackends.expire(now);
+    const watched = { ...desired, proxyBackends: this.#proxyBackends.addresses };
+    this.#livenessTracker.watch(getBackendNodeIndexes(watched), now);
+    // The leader may have removed a backend because its node has failed.
+    const removed = { ...desired, ports: [], networks: new Map(), proxyBackends: removedBackends };
+    if (removedBackends.length > 0) this.#livenessTracker.probeNow(getBackendNodeIndexes(removed), now);
     this.#unresponsiveNodeIndexes = this.#livenessTracker.silent;
     this.#schedule();
-    this.#proxyListener?.(findUnresponsiveProxyBackends(desired, this.#unresponsiveNodeIndexes));
+    this.#proxyListener?.(findUnresponsiveProxyBackends(watched, this.#unresponsiveNodeIndexes));
     return withoutUnresponsiveBackends(desired, this.#unresponsiveNodeIndexes);
   }
 
-  /** Registers a listener that receives the mesh addresses of the HTTP proxy's backends on unresponsive nodes. */
+  /** Registers a listener that receives the mesh addresses of the HTTP proxy's recent backends on unresponsive nodes. */
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
     this.#proxyListener = listener;
   }
@@ -74,8 +83,9 @@ export class Prober {
   }
 
   #sendProbes(): void {
-    const self = this.#desired?.self;
-    if (self === undefined) return;
+    if (this.#desired === undefined) return;
+    const { self } = this.#desired;
+    if (this.#proxyBackends.expire(realClock.monotonic())) this.filterUnresponsive(this.#desired);
     for (const nodeIndex of this.#livenessTracker.takeDueProbes(realClock.monotonic())) {
       const from = getNodeGateway(self.meshPool, self.slice);
       this.#connect({ from, to: getProbeAddress(self.meshPool, nodeIndex) }, (result) => {

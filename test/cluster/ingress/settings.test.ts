@@ -33,6 +33,7 @@ test("sets and resets every ingress setting, and records the changes in the audi
     `--acme-directory staging --acme-email ops@example.com --acme-ca ${file} --acme-eab-key-id id --acme-eab-secret key`,
     "--acme-challenge dns-01 --dns-provider rfc2136 --dns-secret key --dns-server ns.test:5353 --dns-tsig-key acme",
     "--dns-tsig-algorithm hmac-sha512 --dns-resolver [::1]:53 --trusted-proxy-add 10.0.0.0/8 --trusted-proxy-add fd00::/8",
+    "--proxy-protocol on",
   ];
   expect(await run(`ingress update ${flags.join(" ")}`)).toMatchObject({ exitCode: 0, stderr: "" });
   expect(await inspect()).toEqual({
@@ -48,12 +49,13 @@ test("sets and resets every ingress setting, and records the changes in the audi
     DnsTsigKey: "acme",
     DnsTsigAlgorithm: "hmac-sha512",
     DnsResolver: "[::1]:53",
+    ProxyProtocol: "on",
     TrustedProxies: ["10.0.0.0/8", "fd00::/8"],
   });
   expect((await run("audit")).stdout).toMatch(/ingress update.*acme-directory=/);
   expect((await run("secret rm key")).stderr).toContain("ingress");
   const resets =
-    "acme-directory acme-email acme-ca acme-eab-key-id acme-eab-secret acme-challenge dns-provider dns-resolver";
+    "acme-directory acme-email acme-ca acme-eab-key-id acme-eab-secret acme-challenge dns-provider dns-resolver proxy-protocol";
   const removal = "ingress update --trusted-proxy-rm 10.0.0.0/8 --trusted-proxy-rm fd00::/8";
   await run(removal, ...resets.split(" ").flatMap((name) => [`--${name}`, ""]));
   expect(await inspect()).toEqual(defaults);
@@ -77,6 +79,8 @@ test.each([
   [{ DnsResolver: "127.0.0.1:70000" }, 400, "--dns-resolver"],
   [{ TrustedProxiesAdd: ["10.0.0.0/8 }"] }, 400, "TrustedProxiesAdd"],
   [{ TrustedProxiesRemove: ["10.9.9.9"] }, 400, "not a trusted proxy"],
+  [{ ProxyProtocol: "v2" }, 400, "one of on, off"],
+  [{ ProxyProtocol: "on" }, 400, "--trusted-proxy-add"],
   [{ TrustedProxies: [] }, 400, "unknown ingress setting"],
 ])("rejects invalid settings and changes nothing (%#)", async (body, status, text) => {
   const before = await inspect();

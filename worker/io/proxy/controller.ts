@@ -16,6 +16,8 @@ import {
   type ProxyStatus,
   proxyStatusTopic,
   type Rejection,
+  type TaskTrafficRequest,
+  taskTrafficTopic,
 } from "../../../model/http/node-status.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
@@ -25,7 +27,14 @@ import type { Topics } from "../session/reply.ts";
 
 export type ProxyDriver = Pick<
   IngressProxy,
-  "apply" | "isHealthy" | "listBusyAddresses" | "getStatistics" | "getAccessLog" | "remove"
+  | "apply"
+  | "abortRequests"
+  | "getTaskTraffic"
+  | "isHealthy"
+  | "listBusyAddresses"
+  | "getStatistics"
+  | "getAccessLog"
+  | "remove"
 >;
 
 /** Loads the node's ingress proxy on demand. A node without routes never loads it. */
@@ -65,6 +74,8 @@ export class ProxyController {
   #hasRoutes = false;
   #isOutdated = false;
   #unresponsiveAddresses: ReadonlySet<string> = new Set();
+  /** The unresponsive addresses whose open requests have been aborted. */
+  #abortedAddresses: ReadonlySet<string> = new Set();
   /** The assignments that the most recent update tried to apply, even if that update failed. */
   #lastAttemptedAssignments: Assignments | undefined;
   #acmeThumbprint: string | undefined;
@@ -75,6 +86,8 @@ export class ProxyController {
   readonly topics: Topics = {
     [proxyStatusTopic]: () => this.#getStatus(),
     [accessLogTopic]: (body) => this.#getAccessLog(body as AccessLogRequest),
+    [taskTrafficTopic]: async (body) =>
+      (await this.#driver?.getTaskTraffic(`${(body as TaskTrafficRequest).serviceId}/`)) ?? [],
     [proxyDrainTopic]: (body) => this.#listBusyTasks(body as ProxyDrainRequest),
   };
 
@@ -145,6 +158,7 @@ export class ProxyController {
     clearTimeout(this.#timer);
     if (signal.aborted || !(this.#hasRoutes || this.#hasLeaderAssignments)) return;
     const assignments = this.#assignments;
+    const unresponsiveAddresses = this.#unresponsiveAddresses;
     const mustApply = this.#isOutdated || this.#health.error !== undefined;
     this.#isOutdated = false;
     try {
@@ -159,6 +173,7 @@ export class ProxyController {
       this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * maxReasonLength) });
     }
     this.#lastAttemptedAssignments = assignments;
+    await this.#abortLostRequests(unresponsiveAddresses);
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
     if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkIntervalMs);
   }
@@ -172,6 +187,23 @@ export class ProxyController {
     const all = [...rejections, ...(await driver.apply(state))];
     this.#acmeThumbprint = state.acmeThumbprint;
     this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, maxRejections).map(truncateReason) });
+  }
+
+  /**
+   * Aborts the requests to tasks that have become unresponsive. Call this after the tasks have been removed from the
+   * routes, so that the requests are repeated on other tasks.
+   */
+  async #abortLostRequests(addresses: ReadonlySet<string>): Promise<void> {
+    const lostAddresses = new Set([...addresses].filter((address) => !this.#abortedAddresses.has(address)));
+    try {
+      if (lostAddresses.size > 0) await this.#driver?.abortRequests(lostAddresses);
+      this.#abortedAddresses = addresses;
+    } catch (error) {
+      // The next health check tries again.
+      this.#options.log("warn", "failed to abort the requests to an unresponsive node", {
+        reason: getErrorMessage(error),
+      });
+    }
   }
 
   #setHealth(health: ProxyHealth): void {

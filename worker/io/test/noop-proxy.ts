@@ -9,6 +9,8 @@ export const noopProxy: ProxyLoader = {
     listBusyAddresses: async () => new Set(),
     getStatistics: async () => new Map(),
     getAccessLog: async () => [],
+    getTaskTraffic: async () => [],
+    abortRequests: async () => undefined,
     remove: async () => undefined,
   }),
 };

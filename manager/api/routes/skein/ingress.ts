@@ -30,6 +30,7 @@ async function inspectIngress(rows: ReadBackend): Promise<ApiResponse> {
     DnsTsigKey: settings.dnsTsigKey ?? "",
     DnsTsigAlgorithm: settings.dnsTsigAlgorithm ?? (settings.dnsProvider === "rfc2136" ? "hmac-sha256" : ""),
     DnsResolver: settings.dnsResolver ?? "",
+    ProxyProtocol: settings.proxyProtocol ?? "off",
     TrustedProxies: settings.trustedProxies ?? [],
   };
   return json(200, response);

@@ -55,6 +55,7 @@ export function IngressCard(): ReactNode {
             Challenge: data.AcmeChallenge,
             "DNS provider": data.DnsProvider || "None",
             "Trusted proxies": data.TrustedProxies.join(", ") || "None",
+            "PROXY protocol": data.ProxyProtocol,
           }}
         />
       )}
@@ -108,6 +109,13 @@ function EditSettings({ settings }: { readonly settings: IngressResponse }): Rea
         hint="The addresses or subnets of a CDN or load balancer in front of the cluster, one per line."
         value={proxyText ?? settings.TrustedProxies.join("\n")}
         set={setProxyText}
+      />
+      <SelectField
+        label="PROXY protocol"
+        hint="If on, every connection from a trusted proxy must start with a PROXY protocol header."
+        options={["off", "on"]}
+        value={edits.ProxyProtocol ?? settings.ProxyProtocol}
+        set={(ProxyProtocol) => setEdits({ ...edits, ProxyProtocol })}
       />
     </Action>
   );
