@@ -2,6 +2,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { recordChange, recordDeniedRequests, recordRejection } from "./audit/record.ts";
+import { applyAuthorized } from "./authorize.ts";
 import { executeBackupCommand } from "./backup/commands.ts";
 import { done } from "./check.ts";
 import { addAlert, recordAlertDelivery, removeAlert } from "./cluster/alert.ts";
@@ -46,7 +47,7 @@ export function execute(draft: Draft, command: Command, context: Context): Comma
 }
 
 function executeAndAudit(draft: Draft, command: WriteCommand, context: Context): CommandResult {
-  const result = dispatch(draft, command, context);
+  const result = applyAuthorized(draft, command, () => dispatch(draft, command, context));
   enforceSizeLimits(draft, command);
   recordChange(draft, command, { result, context });
   return result;

@@ -3,6 +3,7 @@ import { newMeta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import { getServingService } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
+import { backupLabel } from "./policy.ts";
 import type { BackupRun } from "./run.ts";
 
 /**
@@ -13,6 +14,15 @@ export function getScratchTask(view: View, { id, job, service: subject, slot, me
   const service = row && getServingService(row);
   const spec = job?.spec;
   if (service === undefined || spec?.kind !== "restore" || (spec.dump?.command ?? spec.checkCommand) === undefined)
+    return undefined;
+  // The job's commands were authorized for the spec that had them. After an update or a rollback that changed them, the
+  // service may have privileges or secrets that their author must not get.
+  const { Labels } = service.spec;
+  const isCurrent = (command: string | undefined, label: string) => command === undefined || command === Labels[label];
+  if (
+    !isCurrent(spec.dump?.command, backupLabel.restoreCommand) ||
+    !isCurrent(spec.checkCommand, backupLabel.verifyCommand)
+  )
     return undefined;
   return {
     id: asId(id.padEnd(service.id.length, "0")),

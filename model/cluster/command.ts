@@ -20,7 +20,7 @@ import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
 import type { MoveCommand } from "../volume/move.ts";
-import type { Grant } from "./access.ts";
+import type { Caller, Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
 import type { DeniedRequest } from "./audit.ts";
 import type { Cluster, SwarmSpec } from "./cluster.ts";
@@ -41,6 +41,8 @@ export type Command = CommandKind & {
   readonly by?: string;
   /** The origin of the user's request, if known. */
   readonly askedFrom?: string;
+  /** The permissions to enforce. Absent for admins, and for commands that managers and nodes issue automatically. */
+  readonly caller?: Caller;
 };
 
 type CommandKind =

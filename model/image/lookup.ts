@@ -63,6 +63,10 @@ export function normalizeTag(reference: string): string {
   return `${getRepository(reference)}:${tag}`;
 }
 
+export function hasTag(reference: string): boolean {
+  return /:[^/]+$/.test(reference.split("@", 1)[0] ?? "");
+}
+
 export function getReferenceDigest(reference: string): string | undefined {
   const at = reference.indexOf("@");
   return at < 0 ? undefined : reference.slice(at + 1);

@@ -1,9 +1,9 @@
-import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { authorizeCommand } from "../../authz/rbac/commands.ts";
+import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { createNameRedactor } from "../../authz/rbac/redact-names.ts";
 import { getOwner, withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getVisibleAuthor, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
@@ -58,7 +58,8 @@ async function withRedactedErrors<Result>(
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof SkeinError) || caller.stacks === undefined) throw error;
+    if (!(error instanceof SkeinError) || error instanceof AuthorizationError || caller.stacks === undefined)
+      throw error;
     const redactedMessage = createNameRedactor(caller, unrestrictedView)(error.message);
     throw redactedMessage === error.message
       ? error
@@ -89,13 +90,7 @@ function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
 
 function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBackend {
   const authorizingManager = withSubmit(manager, async (requested, signal) => {
-    const command = withOwnerLabel(caller, requested);
-    try {
-      authorizeCommand(caller, command, manager.view());
-    } catch (error) {
-      await manager.submit({ kind: "noteRefusal", refused: command, reason: getErrorMessage(error) }, signal);
-      throw error;
-    }
+    const command = { ...withOwnerLabel(caller, requested), caller };
     const result = await withRedactedErrors(caller, manager.view(), () => manager.submit(command, signal));
     if (result.warnings.length === 0) return result;
     return { ...result, warnings: result.warnings.map(createNameRedactor(caller, manager.view())) };

@@ -1,5 +1,3 @@
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import {
@@ -7,6 +5,7 @@ import {
   getReferenceDigest,
   getSpecDigest,
   getStackName,
+  hasTag,
   normalizeTag,
   resolveStoredImage,
   resolveStoredTag,
@@ -14,7 +13,6 @@ import {
 import { isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { listNetworkPrivileges, listServicePrivileges } from "../../authz/rbac/privileges.ts";
 
 /** The fields of a `createService` or `updateService` command. */
 export interface PinnedSpec {
@@ -33,7 +31,6 @@ export function pinStoredImage(view: View, spec: ServiceSpec, service: Configure
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;
   const before = service?.spec;
   const isSameImage = getSpecDigest(before?.TaskTemplate) === image.id;
-  if (!isSameImage) rejectPrivilegeEscalation(view, spec, image);
   if (getReferenceDigest(reference) !== undefined) return { spec, storedImage: image.id };
   const { Image: current = "" } = before?.TaskTemplate.ContainerSpec ?? {};
   // If the tag still points to the same image, keep the current image reference and platforms, so that the update
@@ -101,10 +98,6 @@ export function getIgnoredPushedImageWarnings(view: View, { Labels, TaskTemplate
   ];
 }
 
-function hasTag(reference: string): boolean {
-  return /:[^/]+$/.test(reference.split("@", 1)[0] ?? "");
-}
-
 /**
  * Returns the platforms for task placement. The architecture is left unconstrained for 32-bit ARM, because nodes report
  * that architecture under many different names.
@@ -114,32 +107,4 @@ export function getPlacementPlatforms({ platforms }: StoredImage) {
     ...(architecture !== "arm" && { Architecture: architecture }),
     OS: os,
   }));
-}
-
-/**
- * Throws if a privileged service would run an unprivileged image. An image is unprivileged if it was pushed only by
- * users who are not allowed to deploy privileged services. Without this check, a deployer could push an image under the
- * name that an admin's privileged service uses. The admin's next deploy would then give the deployer root access to the
- * nodes.
- *
- * A reference with a digest and no tag is allowed, because the admin must have chosen that digest deliberately. A
- * client that resolves a tag to a digest keeps the tag in the reference.
- */
-export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
-  const { Image: reference } = spec.TaskTemplate.ContainerSpec;
-  const isDigestOnly = reference.includes("@") && !hasTag(reference);
-  if (image.isUnprivileged !== true || isDigestOnly) return;
-  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
-    ({ Target }) => view.network(asId(Target)) ?? view.networkByName(Target),
-  );
-  const [privilege] = [
-    ...listServicePrivileges({ role: "deploy" }, spec),
-    ...(networks.some((network) => network?.spec.Name === "host") ? ["the host network"] : []),
-    ...listNetworkPrivileges(networks),
-  ];
-  if (privilege === undefined) return;
-  const name = normalizeTag(reference);
-  const pinnedReference = `${name.slice(0, name.lastIndexOf(":"))}@${image.id}`;
-  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or approve this image by specifying ${pinnedReference}`;
-  throw new SkeinError("FORBIDDEN", { reason });
 }

@@ -17,6 +17,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { authorizeCommand } from "../../authz/rbac/commands.ts";
 import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../backend.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
@@ -127,7 +128,8 @@ export class FakeManager implements ManagerBackend {
     return this.states;
   }
 
-  async submit({ by = "", ...command }: Command): Promise<CommandResult> {
+  async submit({ by = "", caller, ...command }: Command): Promise<CommandResult> {
+    if (caller !== undefined) authorizeCommand(caller, command, this.view());
     this.commands.push(command);
     this.authors.push(by);
     return this.nextResult();

@@ -1,4 +1,6 @@
+import { asId } from "../../../base/id.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import {
   ipcLabel,
   isDockerSocket,
@@ -21,9 +23,29 @@ import type {
 
 /**
  * Lists the settings of the service that could give its containers root access to the nodes. The list is empty if the
- * service is confined to its containers. The spec must refer to networks by name.
+ * service is confined to its containers.
  */
-export function listServicePrivileges(permissions: Permissions, spec: ServiceSpec): readonly string[] {
+export function listSpecPrivileges(permissions: Permissions, spec: ServiceSpec, all: View): readonly string[] {
+  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
+    ({ Target }) => all.network(asId(Target)) ?? all.networkByName(Target),
+  );
+  return [...listServicePrivileges(permissions, withNetworkNames(spec, all)), ...listNetworkPrivileges(networks)];
+}
+
+/** Replaces network IDs in the spec with names. */
+function withNetworkNames(spec: ServiceSpec, all: View): ServiceSpec {
+  const replaceIdsWithNames = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
+    networks.map((network) => ({ ...network, Target: all.network(asId(network.Target))?.spec.Name ?? network.Target }));
+  const { TaskTemplate, Networks } = spec;
+  return {
+    ...spec,
+    Networks: replaceIdsWithNames(Networks),
+    TaskTemplate: { ...TaskTemplate, Networks: replaceIdsWithNames(TaskTemplate.Networks) },
+  };
+}
+
+/** The spec must refer to networks by name. */
+function listServicePrivileges(permissions: Permissions, spec: ServiceSpec): readonly string[] {
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
   return [
     ...listTaskPrivileges(permissions, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),

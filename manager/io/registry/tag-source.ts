@@ -16,9 +16,10 @@ import { getAuthForImage, withRegistryBoundAuth } from "../../../model/service/r
 import type { Service } from "../../../model/service/service.ts";
 import { bufferResponse } from "../../api/call.ts";
 import type { Engine } from "../../api/engine/engine.ts";
-import { getPlacementPlatforms, rejectPrivilegeEscalation } from "../../api/image/pin.ts";
+import { getPlacementPlatforms } from "../../api/image/pin.ts";
 import { parseDistribution, toPaddedBase64Url } from "../../api/image/resolve.ts";
 import { asObject } from "../../api/json.ts";
+import { rejectPrivilegeEscalation } from "../../authz/rbac/image-trust.ts";
 
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;
 
@@ -51,7 +52,7 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
     return { kind: "failed", reason };
   }
   if (!isNewDigest(service, image.id)) return { kind: "known", digest: image.id };
-  rejectPrivilegeEscalation(view, spec, image);
+  rejectPrivilegeEscalation(view, { spec, before: service }, image);
   return { kind: "moved", digest: image.id, platforms: getPlacementPlatforms(image), isStored: true };
 }
 

@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { AuditBatch, AuditedChange } from "../../../../model/cluster/audit.ts";
+import { getRows, Leader } from "../../../../test/model/leader.ts";
+import { TestLeader } from "../../../plan/scenario/leader.ts";
 import { withAuthorization } from "../../authz/authorize-route.ts";
 import { type Call, type ClusterRoute, json } from "../../call.ts";
+import { withSubmit } from "../../forwarding/presumed-leader.ts";
 import { FakeEndpoint } from "../../test/fake-endpoint.ts";
 import { sample } from "../../test/fake-manager.ts";
 
@@ -62,12 +65,16 @@ test("denies an unauthorized change and records it in the audit log", async () =
     caller: { name: "ci", role: "deploy", stacks: ["shop"], from: "10.0.0.9" },
     signal: new AbortController().signal,
   };
-  await expect(withAuthorization(route).handle(manager, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
+  const leader = new Leader(getRows(new TestLeader()), 0);
+  const backend = withSubmit(manager, async (command) => {
+    leader.mustRun(command);
+    return { warnings: [] };
+  });
+  await expect(withAuthorization(route).handle(backend, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
   const reason: unknown = expect.stringContaining('permission to create secret key (names must begin with "shop_")');
-  expect(manager.commands).toEqual([
-    { kind: "noteRefusal", refused: { kind: "createSecret", spec }, reason, askedFrom: "10.0.0.9" },
-  ]);
-  expect(manager.authors).toEqual(["ci"]);
+  const changes = [...leader.state.all("audit")].flatMap((batch) => batch.changes);
+  expect(changes).toMatchObject([{ by: "ci", from: "10.0.0.9", asked: "secret create key", refused: { reason } }]);
+  expect([...leader.state.secrets()]).toEqual([]);
 });
 
 test("attributes a change to root when an older manager forwards it", async () => {

@@ -1,0 +1,71 @@
+import type { StoredBackup } from "../../../model/backup/stored-backup.ts";
+import { getRepositoryPath } from "../../../model/backup/target.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getStackName } from "../../../model/image/lookup.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import { listConfigs } from "../../../model/release/hold.ts";
+import type { Service, TaskConfig } from "../../../model/service/service.ts";
+import type { ClusterViews } from "./cluster-views.ts";
+import { permissionError } from "./errors.ts";
+import { isOwnVolume } from "./own-names.ts";
+import { listStacks } from "./stack-owner.ts";
+
+/*
+ * An admin may mount another stack's volume in a service. The deployers of that service must not move, back up, read or
+ * overwrite that volume.
+ */
+
+/** Returns the volumes that the service's tasks mount now, or may mount later without another request. */
+export function listReachableVolumes(all: View, service: Service): readonly string[] {
+  const configs = [...listConfigs(all, service), ...listAutomaticRollbackTarget(service)];
+  return [...new Set(configs.flatMap(({ TaskTemplate }) => getNodeVolumeSources(TaskTemplate)))];
+}
+
+/** A deployer can make an update fail at will, so the config that the failure restores can still run. */
+function listAutomaticRollbackTarget({ spec, previousSpec, updateStatus }: Service): readonly TaskConfig[] {
+  const isUnfinished = updateStatus?.state === "updating" || updateStatus?.state === "paused";
+  return isUnfinished && spec.UpdateConfig?.FailureAction === "rollback" && previousSpec ? [previousSpec] : [];
+}
+
+/** Throws unless the caller may back up and restore these volumes through the service. */
+export function requireOwnData(caller: Caller, service: Service, volumes: readonly string[], all: View): void {
+  if (caller.stacks === undefined || caller.privileged === true) return;
+  const stacks = listStacks(all);
+  const otherStackVolume = volumes.find((source) => !isOwnVolume(getStackName(service.spec.Labels), source, stacks));
+  if (otherStackVolume !== undefined)
+    throw permissionError(
+      caller,
+      `permission to back up or restore volume ${otherStackVolume}, which is not in the service's stack`,
+    );
+}
+
+/**
+ * Returns the volumes whose data is in the backups. The service may have stopped mounting such a volume, and a restore
+ * would then load its data into the volume that is mounted at the same path.
+ */
+export function listBackedUpVolumes(backups: readonly StoredBackup[]): readonly string[] {
+  return backups.flatMap(({ parts }) => parts.flatMap(({ volume }) => volume ?? []));
+}
+
+/** Throws unless the repository holds the backups of one of the caller's stacks. */
+export function requireOwnRepository(caller: Caller, repository: string | undefined): void {
+  if (caller.stacks === undefined || repository === undefined) return;
+  if (!caller.stacks.some((stack) => getRepositoryPath("", stack) === repository))
+    throw permissionError(caller, "permission to read backups that are not in the granted stacks");
+}
+
+/** Throws unless the caller may move all of the service's volumes. */
+export function requireMovableVolumes(caller: Caller, service: Service, { all, visible }: ClusterViews): void {
+  if (caller.stacks === undefined) return;
+  const stacks = listStacks(all);
+  for (const source of listReachableVolumes(all, service)) {
+    const copies = [...all.volumesNamed(source)];
+    const isInGrantedStack =
+      copies.length > 0
+        ? copies.every(({ id }) => visible.volume(id) !== undefined)
+        : isOwnVolume(getStackName(service.spec.Labels), source, stacks);
+    if (!isInGrantedStack)
+      throw permissionError(caller, `permission to move volume ${source}, which is not in the granted stacks`);
+  }
+}

@@ -1,0 +1,63 @@
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { permissionError } from "./errors.ts";
+import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
+
+/* Keeps the names and labels of a stack-scoped caller's objects inside the caller's stacks. */
+
+interface NamedObject {
+  readonly Name: string;
+  readonly Labels: Labels;
+}
+
+/**
+ * Throws unless the new object belongs to one of the caller's stacks and has that stack's name as a prefix. Without the
+ * prefix rule, a name conflict could reveal an object of another stack to the caller.
+ */
+export function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
+  if (caller.stacks === undefined) return;
+  const labelledStack = getStack(kind, object.Labels);
+  const stack = labelledStack || (findStackByPrefix(caller, object.Name) ?? caller.stacks[0] ?? "");
+  if (!caller.stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
+    requireOwnLabels(caller, kind, object);
+    return;
+  }
+  const fix = hasStackPrefix(object.Name, stack)
+    ? "this name is reserved, so choose another name"
+    : `name it ${stack}_${object.Name}${kind === "service" ? "" : `, and set "name: ${stack}_${object.Name}" in the compose file`}`;
+  throw permissionError(
+    caller,
+    `permission to create ${kind} ${object.Name} (names must begin with "${stack}_"): ${fix}`,
+  );
+}
+
+export function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: NamedObject): void {
+  const { stacks } = caller;
+  if (stacks === undefined || stacks.includes(getStack(kind, Labels))) return;
+  const own = `${stacks.length === 1 ? "stack" : "stacks"} ${stacks.join(", ")}`;
+  const label = `${stackLabel}=${findStackByPrefix(caller, Name) ?? stacks[0]}`;
+  throw permissionError(
+    caller,
+    `permission to put ${kind} ${Name} outside ${own}: deploy it with the stack, or create it with --label ${label}`,
+  );
+}
+
+function getStack(kind: string, labels: Labels): string {
+  return kind === "secret" || kind === "config" ? getOwner(labels) : (labels[stackLabel] ?? "");
+}
+
+/**
+ * Whether the volume name belongs to the stack. A template can expand to anything, so only the text before the first
+ * template is used to identify the stack.
+ */
+export function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
+  const [before = "", ...templates] = source.split("{{");
+  // Ignore trailing whitespace, because a template that starts with "{{- " removes the whitespace before it.
+  const literalPrefix = before.trimEnd();
+  if (!isNamedAfter(stack, literalPrefix, stacks)) return false;
+  return (
+    templates.length === 0 || (literalPrefix !== stack && ![...stacks].some((other) => other.startsWith(literalPrefix)))
+  );
+}
