@@ -232,6 +232,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "List recent backup, restore and verification runs",
         async () => (await import("./backup/list.ts")).runs,
       ),
+      prune: entry("Remove expired backups now", async () => (await import("./backup/prune.ts")).prune),
       cancel: entry("Cancel one or more backup runs", async () => (await import("./backup/run.ts")).cancel),
       password: entry(
         "Print the restic password of a repository",

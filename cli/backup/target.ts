@@ -105,10 +105,20 @@ export const update = command({
     ["skein backup target update --access-key-id NEW_ID --secret-key-file secret.txt offsite", "Rotate the S3 keys"],
   ],
   next: "skein backup target ls",
-  flags: { ...settingFlags, url: stringFlag("New URL. Existing backups are not copied") },
+  flags: {
+    ...settingFlags,
+    url: stringFlag("New URL. Existing backups are not copied"),
+    "create-repository": stringFlag(
+      'Let the next backup create a lost repository again, such as "stacks/shop", or "all"',
+    ),
+  },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
-    const body: TargetRequest = { ...readSettings(values, context), ...optionalField("URL", values.url) };
+    const body: TargetRequest = {
+      ...readSettings(values, context),
+      ...optionalField("URL", values.url),
+      ...optionalField("CreateRepository", values["create-repository"]),
+    };
     if (Object.keys(body).length === 0)
       throw createUsageError("skein: specify at least one setting to change", updateUsage, 1);
     const { Warnings } = await context.api.post<{ readonly Warnings: readonly string[] }>(

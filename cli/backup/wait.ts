@@ -56,6 +56,10 @@ export async function waitForRuns(
   for (const run of runs.values()) {
     if (run.State === "failed") terminal.warn(`${formatRunTarget(run)}: ${run.Kind} ${run.ID} failed: ${run.Error}\n`);
     else if (quiet !== true) terminal.printLine(formatResult(run));
+    printWarnings(
+      context,
+      (run.Warnings ?? []).map((warning) => `${formatRunTarget(run)}: ${warning}`),
+    );
   }
   return [...runs.values()].some(({ State }) => State === "failed") ? 1 : 0;
 }
@@ -72,6 +76,7 @@ function formatProgress(run: RunSummary): string {
 
 function formatResult(run: RunSummary): string {
   const { ID, Kind, Backup, Hostname, Bytes, AddedBytes, DowntimeMs, PreviousVolumes = [] } = run;
+  if (Kind === "prune") return `${formatRunTarget(run)}: the expired backups are removed`;
   const details = [
     ...(Bytes === undefined ? [] : [formatBytes(Bytes)]),
     ...(AddedBytes === undefined ? [] : [`${formatBytes(AddedBytes)} new`]),

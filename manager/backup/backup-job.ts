@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
-import type { BackupJob } from "../../model/backup/job.ts";
+import type { DumpJob, MountInspection, VolumesJob } from "../../model/backup/job.ts";
 import type { BackupPolicy } from "../../model/backup/policy.ts";
 import { type BackupDescription, formatTags } from "../../model/backup/stored-backup.ts";
 import type { View } from "../../model/cluster/view.ts";
@@ -35,13 +35,14 @@ interface BackupInput extends Replica {
   readonly nodeId: NodeId;
   readonly runId: string;
   readonly now: Instant;
+  readonly isScheduled?: boolean;
 }
 
 /**
  * Returns the job that backs up the replica's data. In `stop` mode, this is the first pass, which copies the data while
  * the task is still running.
  */
-export function planBackupJob(view: View, input: BackupInput): BackupJob | BackupObstacle {
+export function planBackupJob(view: View, input: BackupInput): VolumesJob | DumpJob | BackupObstacle {
   const { service, slot, policy, nodeId, runId, now } = input;
   const { mode, command } = policy;
   const tasks = listTasks(view, input).filter(isLive);
@@ -54,26 +55,35 @@ export function planBackupJob(view: View, input: BackupInput): BackupJob | Backu
     time: now,
     mode,
     image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
+    ...(input.isScheduled === true && { isScheduled: true }),
+  };
+  const selectedVolumes = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
+  const inspects: MountInspection = {
+    ...(running && { taskId: running.id }),
+    volumes: selectedVolumes.map(({ name, path }) => ({ name, path })),
+    bindMounts: (service.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
+      .filter(({ Type, ReadOnly }) => Type === "bind" && ReadOnly !== true)
+      .map(({ Source = "", Target = "" }) => ({ source: Source, target: Target })),
   };
   if (command !== undefined) {
-    if (running === undefined) return { obstacle: "no task is running, so the dump command cannot run" };
-    return { kind: "dump", taskId: running.id, command, tags: formatTags(description, { partCount: 1 }) };
+    if (running === undefined)
+      return { obstacle: "no task is running, so the dump command cannot run: start the service, or scale it up" };
+    return { kind: "dump", taskId: running.id, command, tags: formatTags(description, { partCount: 1 }), inspects };
   }
-  const selectedVolumes = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
   const missingVolume = selectedVolumes.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
   if (missingVolume !== undefined || selectedVolumes.length < policy.sources.length)
     return { obstacle: `volume ${missingVolume?.name ?? policy.sources.join(", ")} does not exist yet` };
   const volumes = selectedVolumes.map(({ name, path }) => {
     return { name, tags: formatTags(description, { partCount: selectedVolumes.length, volume: name, path }) };
   });
-  if (mode === "live") return { kind: "volumes", volumes };
-  if (mode === "stop") return { kind: "volumes", volumes, isWarmUp: true };
+  if (mode === "live") return { kind: "volumes", volumes, inspects };
+  if (mode === "stop") return { kind: "volumes", volumes, inspects, isWarmUp: true };
   // Wait for tasks that are still starting, because a container that starts during the backup would not be paused.
   if (tasks.some((task) => task.desiredState === "running" && task.status.state === "starting"))
     return { obstacle: "the task is still starting", isBrief: true };
   const taskIds = findWriters(view, input, volumes).map(({ id }) => id);
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
-  return { kind: "volumes", volumes, isExclusive: true, ...pause };
+  return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
 }
 
 /**

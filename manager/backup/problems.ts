@@ -11,8 +11,10 @@ import {
 import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../model/backup/run.ts";
 import { isInFuture } from "../../model/backup/stored-backup.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { describeOutsideData, formatOutsideDataFix, omitIgnoredData } from "../../model/service/outside-data.ts";
 import type { Service } from "../../model/service/service.ts";
 
 interface ProblemSubject {
@@ -22,6 +24,7 @@ interface ProblemSubject {
   readonly policy: Pick<BackupPolicy, "schedule" | "maxAgeMs">;
   /** The arguments to pass to `skein backup run` in order to run this backup. */
   readonly selector: string;
+  readonly labels: Labels;
 }
 
 /** Reports a problem if a backup run has failed, or if the last successful backup is too old. */
@@ -36,7 +39,12 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
     const command = `skein service inspect ${name}`;
     return [{ id: `backup-policy/${id}`, level: "error", about, title, cause, since: meta.updatedAt, command }];
   }
-  return checkSchedule(view, view.backupSchedule(id), { about, name, policy, selector: name }, now);
+  return checkSchedule(
+    view,
+    view.backupSchedule(id),
+    { about, name, policy, selector: name, labels: spec.Labels },
+    now,
+  );
 }
 
 export function findClusterBackupProblems(view: View, target: BackupTarget, now: Instant): readonly Problem[] {
@@ -47,6 +55,7 @@ export function findClusterBackupProblems(view: View, target: BackupTarget, now:
     name: `the cluster state to ${id}`,
     policy: { schedule: { expression: clusterState.schedule, timezone: "UTC" } },
     selector: `--cluster --target ${id}`,
+    labels: {},
   };
   return checkSchedule(view, view.backupSchedule(getScheduleId(undefined, id)), subject, now);
 }
@@ -67,7 +76,11 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
   return slots.flatMap(([slot, status]) => {
     const slotSubject = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
     const id = `${row?.id}/${slot}`;
-    return [...checkFailures(id, status, slotSubject), ...(isSuspended ? [] : checkAge(id, status, slotSubject, now))];
+    return [
+      ...checkFailures(id, status, slotSubject),
+      ...checkFindings(id, status, slotSubject),
+      ...(isSuspended ? [] : checkAge(id, status, slotSubject, now)),
+    ];
   });
 }
 
@@ -79,7 +92,7 @@ function checkFailures(
   const kinds = [
     ["backup", "error", `The last backup of ${name} failed`, "run"],
     ["verify", "error", `The backup of ${name} failed verification`, "verify"],
-    ["prune", "warning", `Old backups of ${name} could not be removed`, "run"],
+    ["prune", "warning", `Old backups of ${name} could not be removed`, "prune"],
   ] as const;
   return kinds.flatMap(([kind, level, title, verb]) => {
     const failure = failures[kind];
@@ -87,6 +100,37 @@ function checkFailures(
     const command = `skein backup ${verb} ${selector}`;
     return [{ id: `${kind}-failed/${id}`, level, about, title, cause: failure.error, since: failure.at, command }];
   });
+}
+
+/** Reports the problems that did not make a run fail. */
+function checkFindings(id: string, status: SlotStatus, { about, name, selector, labels }: ProblemSubject): Problem[] {
+  const { outsideData = [], repositoryWarning, delay, lastGoodAt: since = status.since } = status;
+  const spec = { Labels: labels };
+  const missingData = omitIgnoredData(outsideData, spec);
+  const common = { level: "error", about, since, command: `skein backup run ${selector}` } as const;
+  const problems: readonly (Problem | false)[] = [
+    missingData.length > 0 && {
+      ...common,
+      id: `backup-incomplete/${id}`,
+      title: `The backups of ${name} are incomplete`,
+      cause: `the container has data outside its volumes, in ${describeOutsideData(missingData)}: ${formatOutsideDataFix(missingData, spec)}`,
+    },
+    repositoryWarning !== undefined && {
+      ...common,
+      id: `backup-repository/${id}`,
+      title: `The last backup of ${name} may be in the wrong place`,
+      cause: repositoryWarning,
+    },
+    delay !== undefined && {
+      ...common,
+      id: `backup-delayed/${id}`,
+      title: `A backup run of ${name} has been waiting for too long`,
+      cause: delay.reason,
+      since: delay.at,
+      command: "skein backup runs",
+    },
+  ];
+  return problems.filter((problem) => problem !== false);
 }
 
 function checkAge(id: string, status: SlotStatus, subject: ProblemSubject, now: Instant): Problem[] {

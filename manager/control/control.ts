@@ -167,6 +167,8 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
     case "verifyBackup":
     case "restoreService":
     case "recoverService":
+    case "pruneBackups":
+    case "pruneClusterBackups":
     case "cancelBackupRun":
     case "advanceBackups":
     case "reportBackupJob":

@@ -4,7 +4,15 @@ import type { TargetCredentials, TargetKind } from "./target.ts";
 
 export type BackupMode = "pause" | "stop" | "live" | "command";
 export type RunKind = "backup" | "restore" | "recover" | "verify" | "prune";
-export type BackupCondition = "misconfigured" | "backup-failed" | "overdue" | "verify-failed" | "prune-failed";
+export type BackupCondition =
+  | "misconfigured"
+  | "backup-failed"
+  | "overdue"
+  | "verify-failed"
+  | "incomplete"
+  | "wrong-repository"
+  | "delayed"
+  | "prune-failed";
 export type RunState = "queued" | "running" | "complete" | "failed";
 
 /**
@@ -24,6 +32,11 @@ export interface TargetRequest {
   /** The schedule and retention policy of cluster state backups. An empty string removes the setting. */
   readonly ClusterSchedule?: string;
   readonly ClusterKeep?: string;
+  /**
+   * For an update: the path of a lost repository, such as `stacks/shop`, or `all`. The next backup may create that
+   * repository again.
+   */
+  readonly CreateRepository?: string;
   /** Stores the target without checking that a node can read it. */
   readonly SkipCheck?: boolean;
 }
@@ -102,6 +115,11 @@ export interface RunRequest {
   readonly Node?: string;
   /** For `restore` and `recover`: returns the plan and changes nothing. */
   readonly DryRun?: boolean;
+  /**
+   * The only field of `POST /skein/v1/services/{id}/prune` and `POST /skein/v1/backups/targets/{name}/prune`. Applies
+   * the retention policy to recent and manual backups too.
+   */
+  readonly IncludeRecent?: boolean;
 }
 
 export interface RunResponse {
@@ -132,6 +150,8 @@ export interface RunSummary {
   /** Describes the current activity of an unfinished run, or the reason why the run is waiting. */
   readonly Message?: string;
   readonly Error?: string;
+  /** The limitations of a successful run, such as data that the backup does not contain. */
+  readonly Warnings?: readonly string[];
   /** Absent for the cluster state. */
   readonly Service?: string;
   readonly Slot: number;

@@ -121,7 +121,14 @@ describe("snapshots", () => {
   });
 
   test("removes expired and incomplete backups, but keeps the backups of other clusters", () => {
-    const options = { clusterId: "c", service: "db", keep: parseRetention("1l", ""), inUse: new Set<string>(), now };
+    const options = {
+      clusterId: "c",
+      service: "db",
+      keep: parseRetention("1l", ""),
+      inUse: new Set<string>(),
+      includesRecent: true,
+      now,
+    };
     expect(selectExpiredSnapshots(snapshots, options)).toEqual(["old/x", "old/y", "half/x", "half/y"]);
     expect(selectExpiredSnapshots(snapshots, { ...options, keep: undefined })).toEqual(["half/x", "half/y"]);
   });

@@ -10,6 +10,8 @@ export type BackupCommand =
       readonly kind: "updateBackupTarget";
       readonly id: string;
       readonly version: number;
+      /** See `TargetRequest.CreateRepository`. */
+      readonly createRepository?: string;
       readonly target: TargetSettings;
     }
   | { readonly kind: "removeBackupTarget"; readonly id: string }
@@ -25,6 +27,9 @@ export type BackupCommand =
       readonly repository?: string;
     }
   | ({ readonly kind: "restoreService" | "recoverService"; readonly id: ServiceId } & RestoreRequest)
+  | { readonly kind: "pruneBackups"; readonly id: ServiceId; readonly includesRecent: boolean }
+  /** `id` is the name of the backup target. */
+  | { readonly kind: "pruneClusterBackups"; readonly id: string; readonly includesRecent: boolean }
   | { readonly kind: "cancelBackupRun"; readonly id: string }
   /**
    * Sent by the leader when a backup run can move to its next step or a schedule is due. `leaderId` is the node that
@@ -43,7 +48,7 @@ export type BackupCommand =
       readonly result: { readonly snapshots: readonly Snapshot[] } | { readonly error: string };
     };
 
-export type TargetSettings = Omit<BackupTarget, "id" | "meta">;
+export type TargetSettings = Omit<BackupTarget, "id" | "meta" | "repositories" | "creatableRepositories">;
 
 interface RestoreRequest {
   readonly target: string;

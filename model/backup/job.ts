@@ -1,4 +1,6 @@
+import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
+import type { OutsideData } from "../service/outside-data.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { RepositoryAccess } from "./target.ts";
 
@@ -37,8 +39,44 @@ export interface BackupJobItem {
 
 export type BackupJob = VolumesJob | DumpJob | StateJob | CommitJob | ForgetJob | RestoreJob | InstallJob;
 
-/** Creates the repository if necessary, and stores one snapshot for each volume. Reports the snapshot IDs. */
-export interface VolumesJob {
+/** The checks of the jobs that store a backup. An older leader sends neither field. */
+export interface BackupChecks {
+  readonly expects?: RepositoryExpectation;
+  /** If set, the node reports `outsideData`. */
+  readonly inspects?: MountInspection;
+}
+
+/**
+ * What the cluster state records about a repository. An empty mount point looks like a new target, so the node needs
+ * this information to decide whether it may create the repository.
+ */
+export interface RepositoryExpectation {
+  /** The target's name, for error messages. */
+  readonly target: string;
+  /** If set, the job fails instead of creating the repository. */
+  readonly exists?: true;
+  /** The paths of other repositories in the target. The node creates the repository only if it finds one of them. */
+  readonly siblings?: readonly string[];
+  readonly lastBackup?: LastBackup;
+}
+
+/** The last successful backup of a replica. The repository must contain this backup or a newer backup. */
+export interface LastBackup {
+  readonly service?: string;
+  readonly slot: number;
+  readonly time: Instant;
+}
+
+export interface MountInspection {
+  /** Absent if no task is running. */
+  readonly taskId?: TaskId;
+  readonly volumes: readonly { readonly name: string; readonly path: string }[];
+  /** The writable bind mounts in the spec, which the node checks if there is no container. */
+  readonly bindMounts: readonly { readonly source: string; readonly target: string }[];
+}
+
+/** Stores one snapshot for each volume, and reports the snapshot IDs. */
+export interface VolumesJob extends BackupChecks {
   readonly kind: "volumes";
   readonly volumes: readonly { readonly name: string; readonly tags: readonly string[] }[];
   /**
@@ -62,7 +100,7 @@ export interface VolumesJob {
  * Runs `sh -c command` in the task's container, and stores its output as `dumpFileName`. The job fails if the exit code
  * is not 0.
  */
-export interface DumpJob {
+export interface DumpJob extends BackupChecks {
   readonly kind: "dump";
   readonly taskId: TaskId;
   readonly command: string;
@@ -73,7 +111,7 @@ export interface DumpJob {
  * Backs up the cluster state file, which the leader sends through `backupStateTopic`, under the name `stateFileName`.
  * Runs only on the leader's node.
  */
-export interface StateJob {
+export interface StateJob extends BackupChecks {
   readonly kind: "state";
   readonly tags: readonly string[];
 }
@@ -115,6 +153,11 @@ export interface RestoreJob {
    * After the restore, runs `sh -c checkCommand` in the temporary container. The job fails if the exit code is not 0.
    */
   readonly checkCommand?: string;
+  /**
+   * Set for a verification. The node reads everything from the target instead of its cache, as a new node would. The
+   * job fails if the repository lacks `lastBackup`.
+   */
+  readonly verifies?: { readonly lastBackup?: LastBackup };
 }
 
 export interface StagedVolume {
@@ -180,6 +223,12 @@ export interface JobReport {
   readonly snapshotIds?: readonly string[];
   /** The volumes in which an `install` job has saved the data from before the restore. */
   readonly previousVolumes?: readonly string[];
+  /** The data that the backup does not contain. */
+  readonly outsideData?: readonly OutsideData[];
+  /** Set if the backup was stored, but the repository may be the wrong one. */
+  readonly repositoryWarning?: string;
+  /** Confirms that a verification did not read the node's cache. Older nodes do not set this field. */
+  readonly isUncached?: boolean;
 }
 
 /** Query: `SnapshotQuery`. Reply: `{ snapshots: Snapshot[] }`, which is empty if the repository does not exist. Takes no lock. */
@@ -204,4 +253,11 @@ export interface StateChunk {
   /** Standard base64. The file is already encrypted. */
   readonly data: string;
   readonly isLast: boolean;
+}
+
+/** Whether a job's error indicates a full disk or bucket. Most SFTP servers report only SSH_FX_FAILURE in that case. */
+export function isOutOfSpace(error: string): boolean {
+  return /^restic .*(no space left|quota|insufficient storage|minimum free d|storage ?full|cap exceeded|SSH_FX_FAILURE)/i.test(
+    error,
+  );
 }

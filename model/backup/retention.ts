@@ -57,3 +57,15 @@ export function selectRetainedBackups<Backup extends { readonly time: Instant }>
     }),
   );
 }
+
+/** The minimum ages at which a retention policy may remove a backup. */
+const minAgeMs = { scheduled: dayMs, manual: 14 * dayMs } as const;
+
+/**
+ * Whether the backup is kept regardless of the retention policy. A newer backup may contain the result of a mistake, so
+ * it must not replace the previous backup before anyone could notice that mistake. Users make manual backups before
+ * risky changes, so these backups are kept for longer.
+ */
+export function isProtected(backup: { readonly time: Instant; readonly isScheduled?: true }, now: Instant): boolean {
+  return now - backup.time < minAgeMs[backup.isScheduled === true ? "scheduled" : "manual"];
+}

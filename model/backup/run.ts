@@ -12,7 +12,11 @@ import { clusterRepositoryPath, getRepositoryPath } from "./target.ts";
  * One backup, restore, recovery, verification or prune operation, for one replica or for the cluster state. The stored
  * object contains everything that a new leader needs to continue the operation.
  */
-export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "addedBytes" | "previousVolumes"> {
+export interface BackupRun
+  extends Pick<
+    JobReport,
+    "bytes" | "totalBytes" | "addedBytes" | "previousVolumes" | "outsideData" | "repositoryWarning"
+  > {
   readonly id: string;
   readonly meta: Meta;
   /** A sequence number, which keeps the runs in order even if the clock jumps. */
@@ -27,6 +31,8 @@ export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "add
   /** The replica's slot number. It is 0 for cluster state backups, and for pruning, which covers all replicas. */
   readonly slot: number;
   readonly isScheduled?: true;
+  /** For a prune: the retention policy also applies to recent and manual backups. */
+  readonly includesRecent?: true;
   /** The node that runs the jobs. While the run is queued, this is set only if the node was chosen in advance. */
   readonly nodeId?: NodeId;
   readonly hostname?: string;
@@ -54,6 +60,7 @@ export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "add
   readonly downtimeMs?: number;
   readonly endedAt?: Instant;
   readonly error?: string;
+  readonly warnings?: readonly string[];
 }
 
 /**
@@ -86,9 +93,19 @@ export interface BackupSchedule {
   /** The next due times. Each entry includes the cron expression and time zone that were used to compute it. */
   readonly due: Readonly<Partial<Record<"backup" | "verify", { readonly cron: string; readonly at: Instant }>>>;
   readonly slots: Readonly<Record<string, SlotStatus>>;
+  /** The retention policy, which is stored in order to detect a change. */
+  readonly keep?: string;
+  /**
+   * If set, a backup fails when the container has data outside its volumes. Schedules that an older version created
+   * lack this field, so their backups continue and raise an alert instead.
+   */
+  readonly requiresAllData?: true;
 }
 
-export interface SlotStatus {
+/** `outsideData` and `repositoryWarning` describe the last successful backup. */
+export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryWarning"> {
+  /** Set while a run has been waiting for too long. */
+  readonly delay?: { readonly runId: string; readonly at: Instant; readonly reason: string };
   /**
    * The time when backups were first required for the replica. If no backup has succeeded yet, the alert for outdated
    * backups uses this time instead.

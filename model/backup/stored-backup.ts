@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { BackupMode } from "./api.ts";
-import { completeTag, type Snapshot } from "./job.ts";
-import { type Retention, selectRetainedBackups } from "./retention.ts";
+import { completeTag, type LastBackup, type Snapshot } from "./job.ts";
+import { isProtected, type Retention, selectRetainedBackups } from "./retention.ts";
 
 /*
  * Each backup's metadata is stored in snapshot tags, so that backups can be listed from the repository alone. The
@@ -20,7 +20,11 @@ export interface BackupDescription {
   readonly time: Instant;
   readonly mode?: BackupMode;
   readonly image?: string;
+  /** Absent in manual backups, and in the backups of older versions, which may be manual. */
+  readonly isScheduled?: true;
 }
+
+const scheduledTag = "scheduled";
 
 /** A backup whose snapshots are all present and committed. */
 export interface StoredBackup extends BackupDescription {
@@ -36,13 +40,14 @@ export interface BackupPart {
 
 /** Returns the tags for one snapshot of a backup that consists of `partCount` snapshots. */
 export function formatTags(
-  { id, clusterId, service, slot, time, mode, image }: BackupDescription,
+  { id, clusterId, service, slot, time, mode, image, isScheduled }: BackupDescription,
   { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
 ): readonly string[] {
   const values = { backup: id, cluster: clusterId, service, slot, mode, image, volume, path, parts: partCount };
-  return Object.entries({ ...values, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
+  const tags = Object.entries({ ...values, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
     value === undefined ? [] : [formatTag(key, String(value))],
   );
+  return isScheduled === true ? [...tags, scheduledTag] : tags;
 }
 
 /**
@@ -108,7 +113,12 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     ...(service && { service }),
     ...(mode && { mode }),
     ...(image && { image }),
+    ...(first.tags.includes(scheduledTag) && { isScheduled: true }),
   };
+}
+
+export function containsLastBackup(snapshots: readonly Snapshot[], { service, slot, time }: LastBackup): boolean {
+  return findBackups(snapshots, service).some((backup) => backup.slot === slot && backup.time >= time);
 }
 
 /**
@@ -140,6 +150,8 @@ interface PruneOptions {
   readonly keep: Retention | undefined;
   /** The backups that are being read or written by unfinished runs. */
   readonly inUse: ReadonlySet<string>;
+  /** Also removes the backups that `isProtected` would keep. */
+  readonly includesRecent?: boolean;
   readonly now: Instant;
 }
 
@@ -148,7 +160,7 @@ interface PruneOptions {
  * always kept. Otherwise, the backups of a new, empty cluster could cause the previous cluster's backups to be deleted.
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
-  const { clusterId, service, keep, inUse, now } = options;
+  const { clusterId, service, keep, inUse, includesRecent = false, now } = options;
   const serviceSnapshots = snapshots.filter(
     (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
   );
@@ -156,7 +168,9 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
   const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
   const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
     const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
-    return slotBackups.filter((backup) => !retainedBackups.has(backup));
+    return slotBackups.filter(
+      (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),
+    );
   });
   const completeIds = new Set(backups.map(({ id }) => id));
   const uncommittedIds = serviceSnapshots.flatMap((snapshot) =>

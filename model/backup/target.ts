@@ -1,3 +1,4 @@
+import { omit } from "../../base/collections.ts";
 import type { Meta } from "../cluster/meta.ts";
 
 /** A storage location for backups. It contains one restic repository for each stack, and one for the cluster state. */
@@ -19,6 +20,10 @@ export interface BackupTarget {
   readonly key: string;
   /** Set if the cluster state is backed up to this target. */
   readonly clusterState?: ClusterStatePolicy;
+  /** The paths of the repositories that have received a backup. Read this field through `listKnownRepositories`. */
+  readonly repositories?: readonly string[];
+  /** The paths of the repositories that an admin has allowed the next backup to create. */
+  readonly creatableRepositories?: readonly string[];
 }
 
 export interface ClusterStatePolicy {
@@ -71,5 +76,6 @@ export function getRepositoryPath(service: string, stack: string | undefined): s
 }
 
 export function withoutCredentials(target: BackupTarget): BackupTarget {
-  return { ...target, credentials: {}, key: "" };
+  // The repository paths contain the names of all stacks.
+  return { ...omit(target, ["repositories", "creatableRepositories"]), credentials: {}, key: "" };
 }

@@ -38,6 +38,12 @@ export function formatVolumeIgnoreLabel(data: readonly OutsideData[], spec: Pick
   return `${volumeIgnoreLabel}=${[...paths].join(",")}`;
 }
 
+/** Returns the advice for data that is missing from a service's backups. */
+export function formatOutsideDataFix(data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): string {
+  // Order matters: changing the mounts replaces the task, which deletes its anonymous volumes.
+  return `copy that data out of the container and then move it into a named volume, or set the label ${formatVolumeIgnoreLabel(data, spec)} to leave it out`;
+}
+
 const kindNames: Readonly<Record<OutsideData["kind"], string>> = {
   "anonymous-volume": "anonymous volume",
   "bind-mount": "bind mount",

@@ -8,8 +8,10 @@ import type { ContainerMount } from "../container.ts";
 import type { Engine } from "../engine/engine.ts";
 
 export interface OutsideDataQuery {
-  /** The replica's container. Without a container, only file systems that are mounted inside the volumes are found. */
+  /** The replica's container. Anonymous volumes can be found only through a container. */
   readonly containerId: string | undefined;
+  /** The writable bind mounts to check if there is no container. */
+  readonly bindMounts?: readonly { readonly source: string; readonly target: string }[];
   /** The named volumes that are copied, each with its path in the container if that path is known. */
   readonly volumes: readonly { readonly name: string; readonly path?: string | undefined }[];
   readonly signal: AbortSignal;
@@ -27,11 +29,12 @@ const maxResults = 50;
  */
 export async function findOutsideData(
   engine: Pick<Engine, "inspect" | "volume">,
-  { containerId, volumes, signal }: OutsideDataQuery,
+  { containerId, bindMounts = [], volumes, signal }: OutsideDataQuery,
   procDirectory = "/proc",
 ): Promise<readonly OutsideData[]> {
   const container = containerId === undefined ? undefined : await engine.inspect(containerId);
-  const mounts = container?.mounts ?? [];
+  const mounts: readonly ContainerMount[] =
+    container?.mounts ?? bindMounts.map((mount) => ({ ...mount, type: "bind", isWritable: true }));
   const candidates = mounts.flatMap(toCandidates);
   const hostMounts = await readMounts(join(procDirectory, "self"));
   const processDirectory = join(procDirectory, String(container?.pid));

@@ -10,6 +10,7 @@ import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
+import { backupPruneRoutes } from "./prune-routes.ts";
 import { backupRunRoutes } from "./run-routes.ts";
 import { backupStatusRoutes } from "./status-routes.ts";
 import { backupTargetRoutes } from "./target-routes.ts";
@@ -21,6 +22,7 @@ export function clusterBackupRoutes(): readonly ClusterRoute[] {
     ...backupTargetRoutes(),
     ...backupStatusRoutes(),
     ...backupRunRoutes(),
+    ...backupPruneRoutes(),
   ];
 }
 

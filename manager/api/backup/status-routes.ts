@@ -86,6 +86,9 @@ const conditions: readonly (readonly [string, BackupCondition])[] = [
   ["backup-failed/", "backup-failed"],
   ["backup-age/", "overdue"],
   ["verify-failed/", "verify-failed"],
+  ["backup-incomplete/", "incomplete"],
+  ["backup-repository/", "wrong-repository"],
+  ["backup-delayed/", "delayed"],
   ["prune-failed/", "prune-failed"],
 ];
 
@@ -194,6 +197,7 @@ function toRunSummary(view: View, run: BackupRun): RunSummary {
     State: run.state,
     Message: isStuck ? `waiting for node ${run.hostname}, which is down` : (waitingFor ?? (step && stepMessages[step])),
     Error: run.error,
+    Warnings: run.warnings,
     Service: run.service?.name,
     Slot: run.slot,
     Target: run.target,

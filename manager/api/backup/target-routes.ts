@@ -4,6 +4,7 @@ import type { TargetSettings } from "../../../model/backup/command.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
 import { clusterRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/parse/backup/messages.ts";
+import { allRepositories, listKnownRepositories } from "../../backup/known-repositories.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { readJson } from "../http/body.ts";
@@ -60,7 +61,11 @@ async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
   const target = applyTargetRequest(request, before);
   if ((request.URL ?? request.Credentials) !== undefined && request.SkipCheck !== true)
     await checkTarget(manager, target, call.signal);
-  const command = { kind: "updateBackupTarget", id: before.id, version: before.meta.version, target } as const;
+  const { CreateRepository: createRepository } = request;
+  if (createRepository !== undefined && request.SkipCheck !== true)
+    await requireLostRepository(manager, { ...target, id: before.id }, createRepository, call.signal);
+  const update = { id: before.id, version: before.meta.version, target, ...(createRepository && { createRepository }) };
+  const command = { kind: "updateBackupTarget", ...update } as const;
   return json(200, { Warnings: (await submitWithTimeout(manager, command, call.signal)).warnings });
 }
 
@@ -81,6 +86,32 @@ async function checkTarget(manager: ManagerBackend, target: TargetSettings, sign
     if (signal.aborted) throw error;
     const reason = `failed to read the backup target: ${getErrorMessage(error)}; to add it anyway, use --skip-check`;
     throw new SkeinError("BAD_REQUEST", { reason });
+  }
+}
+
+/** Throws if a manager can read the repository. The storage is then only unavailable on the node that makes the backup. */
+async function requireLostRepository(
+  manager: ManagerBackend,
+  { id, ...target }: TargetSettings & { readonly id: string },
+  requested: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const path of listKnownRepositories(manager.view(), id)) {
+    if (requested !== allRepositories && requested !== path) continue;
+    const nodeId = findManagerNode(manager);
+    const snapshots = await manager
+      .listSnapshots({ target, path, tags: [], nodeId }, signal)
+      .catch((error: unknown) => {
+        if (signal.aborted) throw error;
+        const reason = `failed to check that repository ${path} is lost: ${getErrorMessage(error)}; to continue anyway, use --skip-check`;
+        throw new SkeinError("BAD_REQUEST", { reason });
+      });
+    if (snapshots.length === 0) continue;
+    const fix =
+      "mount the storage on the node whose backup failed, or use --skip-check if each node has its own storage";
+    throw new SkeinError("CONFLICT", {
+      reason: `repository ${path} is not lost, because a manager can read it: ${fix}`,
+    });
   }
 }
 

@@ -7,13 +7,13 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { hasReplicaStopped, isNodeLost } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
-import { cancelledError, finishRun, listUnfinishedRuns } from "./runs.ts";
+import { findBusyUntil } from "./node-slots.ts";
+import { cancelledError, finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
 import { advanceSchedules } from "./schedules.ts";
 import {
   type AdvanceContext,
   findBlockingRun,
   findReplica,
-  isNodeBusy,
   isObsolete,
   type StartedRun,
   selectNode,
@@ -25,6 +25,8 @@ import { applyOrFailRun, continueAfterStop } from "./steps.ts";
  * How long a queued backup run waits for its node or task to become available, for example during a deploy or a reboot.
  */
 export const maxBlockedMs = 10 * 60_000;
+/** How long a run can wait for other runs or for its node before an alert fires. */
+const maxDelayMs = 60 * 60_000;
 
 /**
  * Advances backup schedules and runs as far as possible without input from the nodes. Returns the time at which this
@@ -51,12 +53,16 @@ function tryStartRun(draft: Draft, run: BackupRun, context: AdvanceContext): Ins
   if (error !== undefined) return end(draft, run, now, error);
   const blockingRun = findBlockingRun(draft, run);
   if (blockingRun !== undefined)
-    return markRunWaiting(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`);
+    return markRunWaiting(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`, now);
   const node = selectNode(draft, run, leaderId);
-  if (typeof node === "string" && isNodeBusy(draft, run, node))
-    return markRunWaiting(draft, run, "the node is busy with other backups");
+  const busyUntil = typeof node === "string" ? findBusyUntil(draft, run, node, now) : undefined;
+  if (busyUntil !== undefined)
+    return Math.min(busyUntil, markRunWaiting(draft, run, "the node is busy with other backups", now));
   const startObstacle = typeof node === "string" ? startRun(draft, run, node, context) : node;
-  if (startObstacle === undefined) return never;
+  if (startObstacle === undefined) {
+    recordDelay(draft, run, undefined);
+    return never;
+  }
   const blockedSince = Math.min(run.blockedSince ?? now, now);
   if (now >= blockedSince + maxBlockedMs) return end(draft, run, now, startObstacle.obstacle);
   saveRunIfChanged(draft, { ...run, waitingFor: startObstacle.obstacle, blockedSince });
@@ -75,7 +81,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   }
   if (isNodeLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
   const replica = findReplica(draft, run);
-  const timeoutMs = (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
+  const timeoutMs = getTimeoutMs(draft, run);
   // Fail the run if the clock was set back, because the run's deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
   if (now >= startedAt + timeoutMs)
@@ -96,7 +102,8 @@ function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant 
   if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);
   if (run.kind === "recover" && isNodeLost(draft, run.nodeId))
     return end(draft, run, now, `node ${run.hostname} went down`);
-  return never;
+  const reason = `node ${run.hostname} has not finished replacing the volume data`;
+  return reportDelay(draft, run, { since: run.heldAt ?? now, reason }, now);
 }
 
 function findFatalError(draft: Draft, run: BackupRun): string | undefined {
@@ -110,9 +117,28 @@ function end(draft: Draft, run: BackupRun, now: Instant, error: string): Instant
   return never;
 }
 
-function markRunWaiting(draft: Draft, run: BackupRun, waitingFor: string): Instant {
+/** Records why a queued run waits for other runs, or fails the run at its deadline. Returns the next deadline. */
+function markRunWaiting(draft: Draft, run: BackupRun, waitingFor: string, now: Instant): Instant {
+  const since = run.meta.createdAt;
+  // A short timeout does not apply to this wait, because the run ahead may be a long backup of another service.
+  const maxWaitMs = Math.max(getTimeoutMs(draft, run), defaultRunTimeoutMs);
+  if (now >= since + maxWaitMs)
+    return end(draft, run, now, `the run did not start within ${formatWaitTime(maxWaitMs)}: ${waitingFor}`);
   saveRunIfChanged(draft, { ...omit(run, ["blockedSince"]), waitingFor });
+  return Math.min(since + maxWaitMs, reportDelay(draft, run, { since, reason: waitingFor }, now));
+}
+
+/** Raises an alert if the run has waited for too long. Otherwise, returns the time at which that alert is due. */
+function reportDelay(draft: Draft, run: BackupRun, wait: { since: Instant; reason: string }, now: Instant): Instant {
+  const at = wait.since + maxDelayMs;
+  if (now < at) return at;
+  recordDelay(draft, run, { at, reason: `${run.kind} ${run.id} is waiting: ${wait.reason}` });
   return never;
+}
+
+function getTimeoutMs(draft: Draft, run: BackupRun): number {
+  const replica = findReplica(draft, run);
+  return (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
 }
 
 function saveRunIfChanged(draft: Draft, run: BackupRun): void {

@@ -11,19 +11,23 @@ export const auditedBackupCommands = {
   verifyBackup: { table: "service", cliCommand: "backup verify" },
   restoreService: { table: "service", cliCommand: "backup restore" },
   recoverService: { table: "service", cliCommand: "service recover" },
+  pruneBackups: { table: "service", cliCommand: "backup prune" },
+  pruneClusterBackups: { table: "backupTarget", cliCommand: "backup prune --cluster" },
   cancelBackupRun: { table: "backupRun", cliCommand: "backup cancel" },
 } as const;
 
 /** Describes the changes to a backup target for the audit log. Changed credentials are listed without their values. */
 export function describeTargetChanges(
   before: BackupTarget | undefined,
-  { target }: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },
+  command: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },
 ): readonly string[] {
-  const { url, credentials, clusterState } = target;
+  const { url, credentials, clusterState } = command.target;
+  const created = command.kind === "updateBackupTarget" ? command.createRepository : undefined;
   const schedule = clusterState === undefined ? "off" : `${clusterState.schedule}, keep ${clusterState.keep ?? "all"}`;
   return [
     ...(before?.url === url ? [] : [`url ${url}`]),
     ...(before === undefined || isSame(before.credentials, credentials) ? [] : ["credentials"]),
     ...(isSame(before?.clusterState, clusterState) ? [] : [`cluster state ${schedule}`]),
+    ...(created === undefined ? [] : [`create repository ${created}`]),
   ];
 }

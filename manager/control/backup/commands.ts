@@ -4,6 +4,7 @@ import type { Draft } from "../../store/draft.ts";
 import { done } from "../check.ts";
 import type { Context } from "../context.ts";
 import { advanceBackups } from "./advance.ts";
+import { requestPruning } from "./prune.ts";
 import { backUpCluster, backUpService, cancelRun, restoreService, verifyBackups } from "./requests.ts";
 import { applyJobReport, applySnapshotList } from "./steps.ts";
 import { addTarget, removeTarget, updateTarget } from "./targets.ts";
@@ -13,7 +14,7 @@ export function executeBackupCommand(draft: Draft, command: BackupCommand, conte
     case "addBackupTarget":
       return addTarget(draft, command, context);
     case "updateBackupTarget":
-      return updateTarget(draft, command);
+      return updateTarget(draft, command, context);
     case "removeBackupTarget":
       return removeTarget(draft, command.id);
     case "backUpCluster":
@@ -25,6 +26,9 @@ export function executeBackupCommand(draft: Draft, command: BackupCommand, conte
     case "restoreService":
     case "recoverService":
       return restoreService(draft, command, context);
+    case "pruneBackups":
+    case "pruneClusterBackups":
+      return requestPruning(draft, command, context);
     case "cancelBackupRun":
       return cancelRun(draft, command.id, context);
     case "advanceBackups":

@@ -96,7 +96,8 @@ describe("schedules", () => {
     const simulation = new Simulation();
     const target = { ...targetSettings, url: "/mnt", clusterState: { schedule: "@hourly", keep: "2l" } };
     simulation.run({ kind: "addBackupTarget", id: "nas", target });
-    expect(findBackups(simulation.wait(5 * hourMs).target.snapshots, undefined)).toHaveLength(2);
+    // The backups of the last 24 hours are kept in addition to those that the policy selects.
+    expect(findBackups(simulation.wait(26 * hourMs).target.snapshots, undefined)).toHaveLength(24);
     const { id = "" } = simulation.run({ kind: "backUpCluster", id: "nas" });
     simulation.stepUntil(id, "store");
     simulation.leaderId = asId("w2");
@@ -185,8 +186,8 @@ describe("a service whose first replica was removed by scaling down", () => {
   test("backs up and restores the volume of the remaining replica", () => {
     const simulation = withSecondSlot().wait(dayMs);
     expect(simulation.backups).toMatchObject([{ slot: 2, parts: [{ volume: "d2" }] }]);
-    simulation.backUp();
-    expect(simulation.settle().backups).toMatchObject([{ slot: 2 }]);
+    simulation.wait(13 * hourMs).backUp();
+    expect(simulation.settle().backups).toMatchObject([{ slot: 2 }, { slot: 2 }]);
     const id = simulation.restore("restoreService", listHosts(simulation)[0] ?? "");
     expect(simulation.settle().getRun(id).state).toBe("complete");
   });
@@ -241,7 +242,7 @@ describe("restores", () => {
   });
 
   test("does not prune a backup that a pending restore needs", () => {
-    const simulation = withBackup("skein.backup.keep=1l").wait(minuteMs);
+    const simulation = withBackup("skein.backup.keep=1l").wait(15 * dayMs);
     const [old] = simulation.backups;
     simulation.backUp();
     while (simulation.runs.at(-1)?.step !== "list") simulation.step();
@@ -363,7 +364,7 @@ test("lets a restored cluster recover a volume from a newer backup while schedul
   drill.backUp();
   expect(listDays(drill.wait(2 * dayMs))).toEqual(["2026-03-07", "2026-03-05"]);
   drill.run({ kind: "resumeSchedules" });
-  expect(listDays(drill.settle())).toEqual(["2026-03-09"]);
+  expect(listDays(drill.settle())).toEqual(["2026-03-09", "2026-03-07"]);
 });
 
 test("rejects a volume move while a pending update removes one of the running task's volumes", () => {

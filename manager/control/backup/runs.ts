@@ -11,6 +11,7 @@ import {
   type SlotStatus,
 } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Draft } from "../../store/draft.ts";
 import { releaseSlots } from "../service/hold.ts";
 
@@ -28,7 +29,8 @@ export interface RunContext {
 export const maxHistoryRunsPerReplica = 10;
 const maxHistoryRuns = 1_000;
 
-export type NewRun = RunSubject & Pick<BackupRun, "kind" | "slot" | "isScheduled" | "nodeId" | "backup">;
+export type NewRun = RunSubject &
+  Pick<BackupRun, "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup">;
 
 export function queueRun(draft: Draft, fields: NewRun, context: RunContext): BackupRun {
   const number = [...draft.backupRuns()].reduce((highest, run) => Math.max(highest, run.number), 0) + 1;
@@ -51,7 +53,11 @@ export function listUnfinishedRuns(draft: Draft): readonly BackupRun[] {
 
 /** Returns an unfinished run that already does the same work, if there is one. */
 export function findDuplicateRun(draft: Draft, fields: NewRun): BackupRun | undefined {
-  return listUnfinishedRuns(draft).find((run) => getHistoryKey(run) === getHistoryKey(fields));
+  return listUnfinishedRuns(draft).find((run) => isSameWork(run, fields));
+}
+
+export function isSameWork(left: NewRun, right: NewRun): boolean {
+  return getHistoryKey(left) === getHistoryKey(right);
 }
 
 function getHistoryKey({ service, target, slot, kind }: NewRun): string {
@@ -70,13 +76,14 @@ export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, ste
 export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: Instant; error?: string }): void {
   const releasedRun = releaseRun(draft, run, now);
   const finishedRun: BackupRun = {
-    ...omit(releasedRun, ["step", "job", "backup", "waitingFor", "blockedSince"]),
+    ...omit(releasedRun, ["step", "job", "backup", "waitingFor", "blockedSince", "outsideData", "repositoryWarning"]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
     ...(error !== undefined && { error }),
   };
   draft.put("backupRun", finishedRun);
-  recordResult(draft, finishedRun, now);
+  recordDelay(draft, run, undefined);
+  recordResult(draft, { ...run, ...finishedRun }, now);
   trimHistory(draft, finishedRun);
 }
 
@@ -104,13 +111,28 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...omit(before.failures ?? {}, [kind]),
     ...(error !== undefined && { [kind]: { at: now, error } }),
   };
+  const { outsideData, repositoryWarning } = run;
+  const isGoodBackup = error === undefined && kind === "backup";
   const status: SlotStatus = {
-    ...before,
+    ...(isGoodBackup ? omit(before, ["outsideData", "repositoryWarning"]) : before),
     failures,
-    ...(error === undefined && kind === "backup" && { lastGoodAt: startedAt }),
+    ...(isGoodBackup && { lastGoodAt: startedAt }),
+    ...(isGoodBackup && outsideData !== undefined && { outsideData }),
+    ...(isGoodBackup && repositoryWarning !== undefined && { repositoryWarning }),
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
   };
   draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });
+}
+
+/** Stores the reason why the run has been waiting for too long, or clears that reason. */
+export function recordDelay(draft: Draft, run: BackupRun, delay: { at: Instant; reason: string } | undefined): void {
+  const schedule = draft.backupSchedule(getScheduleId(run.service?.id, run.target));
+  const before = schedule?.slots[run.slot];
+  // The replica has one entry, which belongs to the first run that was delayed.
+  if (schedule === undefined || before === undefined || (before.delay?.runId ?? run.id) !== run.id) return;
+  const status: SlotStatus = { ...omit(before, ["delay"]), ...(delay && { delay: { ...delay, runId: run.id } }) };
+  if (!isSame(status, before))
+    draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [run.slot]: status } });
 }
 
 /**
@@ -134,6 +156,7 @@ function trimHistory(draft: Draft, ended: BackupRun): void {
 export function dropUnfinishedRuns(draft: Draft, now: Instant): void {
   for (const run of listUnfinishedRuns(draft)) {
     releaseRun(draft, run, now);
+    recordDelay(draft, run, undefined);
     draft.drop("backupRun", run.id);
   }
 }

@@ -1,5 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getBackupPolicy } from "../../../model/backup/policy.ts";
+import { formatRetention } from "../../../model/backup/retention.ts";
 import { type BackupSchedule, getRunSubject, getScheduleId } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type Cron, getNextRun } from "../../../model/labels/schedule.ts";
@@ -9,6 +10,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
+import { queuePruning } from "./prune.ts";
 import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
 
 /**
@@ -21,6 +23,7 @@ interface ScheduleSubject {
   readonly slots: readonly number[];
   readonly backup: Cron | undefined;
   readonly verify?: Cron | undefined;
+  readonly keep: string | undefined;
 }
 
 /**
@@ -48,23 +51,43 @@ function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
     const policy = getBackupPolicy(getServingService(service).spec);
     if (policy === undefined) return [];
     const { target, schedule: backup, verify } = policy;
-    return [{ target, service, slots: listSlots(draft, service), backup, verify }];
+    return [
+      {
+        target,
+        service,
+        slots: listSlots(draft, service),
+        backup,
+        verify,
+        keep: policy.keep && formatRetention(policy.keep),
+      },
+    ];
   });
   const clusterStateSubjects = [...draft.backupTargets()].flatMap(
     ({ id, clusterState }): readonly ScheduleSubject[] => {
       if (clusterState === undefined) return [];
-      return [{ target: id, slots: [0], backup: { expression: clusterState.schedule, timezone: "UTC" } }];
+      return [
+        {
+          target: id,
+          slots: [0],
+          backup: { expression: clusterState.schedule, timezone: "UTC" },
+          keep: clusterState.keep,
+        },
+      ];
     },
   );
   return [...serviceSubjects, ...clusterStateSubjects];
 }
 
 function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, context: RunContext): BackupSchedule {
-  const { target, service } = subject;
+  const { target, service, keep } = subject;
   const { now } = context;
   const stored = draft.backupSchedule(id);
-  // Discard the recorded results if the target has changed, because they describe backups on the previous target.
-  const known = stored?.target === target ? stored.slots : {};
+  const stack = getRunSubject(target, service).service?.stack;
+  // Discard the recorded results if the target or the stack has changed, because they describe another repository.
+  const known = stored?.target === target && stored.stack === stack ? stored.slots : {};
+  // A new retention policy normally applies after the next backup. If the target is full, that backup never succeeds.
+  if (stored !== undefined && keep !== undefined && keep !== stored.keep && hasFailingBackups(draft, target))
+    queuePruning(draft, getRunSubject(target, service), context);
   const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? { since: now }]));
   const isSuspended = draft.cluster()?.schedulesSuspendedAt !== undefined || (service && isStopped(service.spec));
   const due = (["backup", "verify"] as const).flatMap((kind) => {
@@ -79,9 +102,22 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
     const at = getNextRun(schedule, now);
     return at === undefined ? [] : [[kind, { cron, at }] as const];
   });
-  const stack = getRunSubject(target, service).service?.stack;
-  const meta = stored?.meta ?? newMeta(now);
-  return { id, meta, target, ...(stack !== undefined && { stack }), due: Object.fromEntries(due), slots };
+  return {
+    id,
+    meta: stored?.meta ?? newMeta(now),
+    target,
+    ...(stack !== undefined && { stack }),
+    due: Object.fromEntries(due),
+    slots,
+    ...(keep !== undefined && { keep }),
+    ...((stored === undefined || stored.requiresAllData === true) && { requiresAllData: true }),
+  };
+}
+
+function hasFailingBackups(draft: Draft, target: string): boolean {
+  return [...draft.all("backupSchedule")].some(
+    (schedule) => schedule.target === target && Object.values(schedule.slots).some(({ failures }) => failures?.backup),
+  );
 }
 
 function queueScheduledRuns(

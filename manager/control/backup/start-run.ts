@@ -6,6 +6,7 @@ import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { type BackupObstacle, findDataNode, planBackupJob } from "../../backup/backup-job.ts";
+import { findLastBackup, getRepositoryExpectation } from "../../backup/known-repositories.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
 import { listSlots } from "../../backup/slots.ts";
@@ -18,13 +19,6 @@ export interface AdvanceContext extends RunContext {
 }
 
 export type StartedRun = BackupRun & { readonly nodeId: NodeId };
-
-/**
- * The maximum number of concurrent scheduled runs per node. This limits the disk load when many schedules are due at
- * once, such as at midnight. A high disk load slows down backups, and a slow backup keeps its containers paused for
- * longer.
- */
-const maxScheduledRunsPerNode = 2;
 
 /**
  * Returns the replica that a run applies to. Returns undefined if the service was removed, or if the run is a backup of
@@ -77,16 +71,16 @@ export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId
   // Cluster state backups run on the leader, because only managers may receive that repository's password.
   if (run.service === undefined) return leaderId;
   const replica = findReplica(view, run);
-  if (run.nodeId === undefined && replica !== undefined) return findDataNode(view, replica);
+  if (run.nodeId === undefined && replica !== undefined) {
+    if (run.kind !== "prune") return findDataNode(view, replica);
+    // A prune needs no volume, but a directory target may be mounted only on the nodes that make the backups.
+    const dataNodes = listSlots(view, replica.service).map((slot) => findDataNode(view, { ...replica, slot }));
+    return dataNodes.find((node) => typeof node === "string") ?? leaderId;
+  }
   const nodeId = run.nodeId ?? leaderId;
   return view.node(nodeId)?.status.state === "ready"
     ? nodeId
     : { obstacle: `node ${getNodeName(view, nodeId)} is not ready` };
-}
-
-export function isNodeBusy(draft: Draft, run: BackupRun, nodeId: NodeId): boolean {
-  const active = draft.find("backupRun", "node", nodeId).filter(({ state }) => state === "running");
-  return run.isScheduled === true && active.length >= maxScheduledRunsPerNode;
 }
 
 /**
@@ -112,14 +106,19 @@ export function startRun(
     draft.put("backupRun", { ...run, step: "list" });
   } else if (replica === undefined) {
     const description = { id: run.id, clusterId: draft.cluster()?.id ?? "", slot: 0, time: now };
-    assignJob(draft, run, "store", { kind: "state", tags: formatTags(description, { partCount: 1 }) });
+    const tags = formatTags({ ...description, ...(run.isScheduled && { isScheduled: true }) }, { partCount: 1 });
+    assignJob(draft, run, "store", { kind: "state", tags, expects: getRepositoryExpectation(draft, run) });
   } else if (run.kind !== "backup") {
     startRestoreJob(draft, run, replica);
   } else if (policy !== undefined) {
     const job =
-      findConflictingHold(replica) ?? planBackupJob(draft, { ...replica, policy, nodeId, runId: run.id, now });
+      findConflictingHold(replica) ??
+      planBackupJob(draft, { ...replica, policy, nodeId, runId: run.id, now, isScheduled: run.isScheduled === true });
     if ("obstacle" in job) return job;
-    assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", job);
+    assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", {
+      ...job,
+      expects: getRepositoryExpectation(draft, run),
+    });
   }
   return undefined;
 }
@@ -128,5 +127,9 @@ export function startRun(
 export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica): void {
   const { kind, backup, nodeId } = run;
   if (backup === undefined || kind === "backup" || kind === "prune") return;
-  assignJob(draft, run, "restore", planRestoreJob(draft, { ...replica, kind, backup, nodeId }, run.id).job);
+  const { job } = planRestoreJob(draft, { ...replica, kind, backup, nodeId }, run.id);
+  // restic omits a damaged snapshot from its list, so the verification may have selected an older backup.
+  const lastBackup = findLastBackup(draft, run);
+  const verifies = lastBackup !== undefined && backup.time < lastBackup.time ? { lastBackup } : {};
+  assignJob(draft, run, "restore", kind === "verify" ? { ...job, verifies } : job);
 }

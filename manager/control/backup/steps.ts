@@ -4,15 +4,15 @@ import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import type { BackupJob, InstallJob, JobReport, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
-import { getBackupPolicy } from "../../../model/backup/policy.ts";
-import { parseRetention, type Retention } from "../../../model/backup/retention.ts";
+import { isOutOfSpace } from "../../../model/backup/job.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
-import { findBackups, findNewestBackup, selectExpiredSnapshots } from "../../../model/backup/stored-backup.ts";
+import { findBackups, findNewestBackup } from "../../../model/backup/stored-backup.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { findDataNode } from "../../backup/backup-job.ts";
 import { listVolumes, type Replica } from "../../backup/replica.ts";
 import { checkDestination } from "../../backup/restore-plan.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
+import { applyFindings } from "./findings.ts";
 import {
   abandonReleaseTasks,
   getDowntimeError,
@@ -21,16 +21,10 @@ import {
   isStoppedByRun,
   switchReplica,
 } from "./hold.ts";
-import {
-  assignJob,
-  findDuplicateRun,
-  finishRun,
-  listUnfinishedRuns,
-  queueRun,
-  type RunContext,
-  releaseRun,
-} from "./runs.ts";
+import { forgetExpiredSnapshots, formatFullTargetFix, queuePruning } from "./prune.ts";
+import { assignJob, finishRun, type RunContext, releaseRun } from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
+import { rememberRepository } from "./targets.ts";
 
 /* Moves a run to its next step when the current step has ended. */
 
@@ -63,10 +57,17 @@ export function applyJobReport(
   if (stored?.job?.id !== jobId || stored.nodeId === undefined || stored.step === "stopping") return;
   const { spec } = stored.job;
   const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
-  if (report.state === "failed") finishRun(draft, run, { ...context, error: report.error ?? "the job failed" });
+  if (report.state === "failed") failJob(draft, run, report.error ?? "the job failed", context);
   else if (report.state === "complete")
     applyOrFailRun(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
   else if (!isSame(run, stored)) draft.put("backupRun", run);
+}
+
+function failJob(draft: Draft, run: StartedRun, error: string, context: RunContext): void {
+  const isFull = run.kind === "backup" && isOutOfSpace(error);
+  finishRun(draft, run, { ...context, error: isFull ? `${error}; ${formatFullTargetFix(run)}` : error });
+  // No backup may succeed until a prune has removed the expired backups and the data of the failed attempts.
+  if (isFull) queuePruning(draft, run, context);
 }
 
 function withProgress(
@@ -91,8 +92,9 @@ interface JobResult {
   readonly report: JobReport;
 }
 
-function completeJob(draft: Draft, run: StartedRun, result: JobResult, context: RunContext): void {
+function completeJob(draft: Draft, started: StartedRun, result: JobResult, context: RunContext): void {
   const { spec, report } = result;
+  const run = applyFindings(draft, started, report);
   const { now } = context;
   if (run.step === "warmUp") stopTask(draft, run, now);
   else if (run.step === "store") commitSnapshots(draft, run, result, now);
@@ -109,7 +111,9 @@ function completeJob(draft: Draft, run: StartedRun, result: JobResult, context: 
     finishRun(draft, { ...run, previousVolumes }, context);
   } else {
     finishRun(draft, run, context);
-    if (spec.kind === "commit") queuePruning(draft, run, context);
+    if (spec.kind !== "commit") return;
+    rememberRepository(draft, run);
+    queuePruning(draft, run, context);
   }
 }
 
@@ -129,7 +133,12 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
 export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replica): void {
   const previous = run.job?.spec;
   if (previous?.kind === "volumes")
-    assignJob(draft, run, "store", { kind: "volumes", volumes: previous.volumes, isExclusive: true });
+    assignJob(draft, run, "store", {
+      kind: "volumes",
+      volumes: previous.volumes,
+      isExclusive: true,
+      expects: { target: run.target, exists: true },
+    });
   if (previous?.kind !== "restore") return;
   const abandoned = requireRestorable(draft, run, previous);
   const job: InstallJob = {
@@ -170,24 +179,6 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
   assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
 }
 
-/**
- * Queues a run that prunes old backups. A cluster that was restored from a backup must not prune while the original
- * cluster may still be running.
- */
-function queuePruning(draft: Draft, { target, repository, service, nodeId }: StartedRun, context: RunContext): void {
-  const run = {
-    kind: "prune",
-    target,
-    repository,
-    ...(service && { service }),
-    slot: 0,
-    nodeId,
-    isScheduled: true,
-  } as const;
-  if (draft.cluster()?.schedulesSuspendedAt === undefined && findDuplicateRun(draft, run) === undefined)
-    queueRun(draft, run, context);
-}
-
 export function applySnapshotList(
   draft: Draft,
   { id, result }: BackupCommand & { kind: "reportSnapshots" },
@@ -201,38 +192,6 @@ export function applySnapshotList(
     if (run.kind === "prune") forgetExpiredSnapshots(nestedDraft, run, result.snapshots, context.now);
     else verifyNewestBackup(nestedDraft, run, result.snapshots, context.now);
   });
-}
-
-/**
- * The maximum number of snapshots that one prune removes. This limit keeps the stored run small. The next prune removes
- * the remaining snapshots.
- */
-const maxSnapshotsToForget = 500;
-
-function forgetExpiredSnapshots(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
-  const snapshotIds = selectExpiredSnapshots(snapshots, {
-    clusterId: draft.cluster()?.id ?? "",
-    service: run.service?.name,
-    keep: getRetention(draft, run),
-    inUse: new Set(listUnfinishedRuns(draft).map(({ id, backupId }) => backupId ?? id)),
-    now,
-  }).slice(0, maxSnapshotsToForget);
-  if (snapshotIds.length > 0) assignJob(draft, run, "forget", { kind: "forget", snapshotIds });
-  else {
-    // There is nothing to prune. Finish the run, which clears any earlier failure, but do not keep the run in the
-    // history.
-    finishRun(draft, run, { now });
-    draft.drop("backupRun", run.id);
-  }
-}
-
-function getRetention(draft: Draft, run: BackupRun): Retention | undefined {
-  if (run.service === undefined) {
-    const keep = draft.backupTarget(run.target)?.clusterState?.keep;
-    return keep === undefined ? undefined : parseRetention(keep, "ClusterKeep");
-  }
-  const policy = getBackupPolicy(requireReplica(draft, run).service.spec);
-  return policy?.target === run.target ? policy.keep : undefined;
 }
 
 function verifyNewestBackup(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {

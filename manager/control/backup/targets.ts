@@ -1,11 +1,20 @@
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { invalid, SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
+import type { RunSubject } from "../../../model/backup/run.ts";
 import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import {
+  allRepositories,
+  getScheduleRepository,
+  listKnownRepositories,
+  listUsedRepositories,
+} from "../../backup/known-repositories.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -22,22 +31,65 @@ export function addTarget(
   if ([...draft.backupTargets()].length >= maxBackupTargets)
     throw invalid(`the limit of ${maxBackupTargets} backup targets has been reached: remove a target first`);
   rejectSharedUrl(draft, id, target.url);
-  draft.put("backupTarget", { ...target, id, meta: newMeta(now) });
+  draft.put("backupTarget", { ...target, id, meta: newMeta(now), repositories: [] });
   return { id, warnings: [] };
 }
 
 export function updateTarget(
   draft: Draft,
-  { id, version, target }: BackupCommand & { kind: "updateBackupTarget" },
+  { id, version, target, createRepository }: BackupCommand & { kind: "updateBackupTarget" },
+  { now }: Context,
 ): CommandResult {
-  const { meta, url } = requireTarget(draft, id);
+  const before = requireTarget(draft, id);
+  const { meta, url } = before;
   if (meta.version !== version || draft.touched("backupTarget", id)) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (url !== target.url) {
     rejectSharedUrl(draft, id, target.url);
     rejectUnfinishedRuns(draft, id);
   }
-  draft.put("backupTarget", { ...target, id, meta });
+  draft.put("backupTarget", { ...omit(before, ["clusterState"]), ...target });
+  const forgottenPath = url === target.url ? createRepository : allRepositories;
+  if (forgottenPath !== undefined) forgetRepository(draft, id, forgottenPath, now);
   return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
+}
+
+/** Allows the next backup to create the repository, and discards the times of the backups that it contained. */
+function forgetRepository(draft: Draft, id: string, path: string, now: Instant): void {
+  const target = requireTarget(draft, id);
+  const known = listKnownRepositories(draft, id);
+  const paths = [...new Set([...known, ...listUsedRepositories(draft, id)])];
+  if (path !== allRepositories && !paths.includes(path))
+    throw invalid(
+      `CreateRepository: target ${id} has no repository ${path}: use one of ${[...paths, allRepositories].join(", ")}`,
+    );
+  const isForgotten = (other: string | undefined): boolean => path === allRepositories || other === path;
+  draft.put("backupTarget", {
+    ...target,
+    repositories: known.filter((other) => !isForgotten(other)),
+    creatableRepositories:
+      path === allRepositories ? [] : [...new Set([...(target.creatableRepositories ?? []), path])],
+  });
+  for (const schedule of [...draft.all("backupSchedule")]) {
+    if (schedule.target !== id || !isForgotten(getScheduleRepository(draft, schedule))) continue;
+    const slots = Object.entries(schedule.slots).map(
+      ([slot, status]) => [slot, { ...omit(status, ["lastGoodAt", "lastVerifiedAt"]), since: now }] as const,
+    );
+    draft.put("backupSchedule", { ...schedule, slots: Object.fromEntries(slots) });
+  }
+}
+
+/** Limits the size of a target's row in a cluster that keeps creating stacks. */
+const maxKnownRepositories = 1_000;
+
+/** Records that the repository has received a backup, so that no later backup creates it again. */
+export function rememberRepository(draft: Draft, { target: id, repository }: RunSubject): void {
+  const target = requireTarget(draft, id);
+  if (target.repositories?.includes(repository) === true) return;
+  draft.put("backupTarget", {
+    ...target,
+    repositories: [...new Set([...listKnownRepositories(draft, id), repository])].slice(-maxKnownRepositories),
+    creatableRepositories: (target.creatableRepositories ?? []).filter((path) => path !== repository),
+  });
 }
 
 /** Removes a backup target from the cluster state. The backups stored on the target are not deleted. */

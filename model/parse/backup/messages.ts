@@ -12,6 +12,7 @@ import {
   type TargetKind,
 } from "../../backup/target.ts";
 import { validateCron } from "../../labels/schedule.ts";
+import { outsideDataList } from "../outside-data.ts";
 import {
   boundedString,
   choice,
@@ -48,6 +49,7 @@ const targetRequest = objectSchema<TargetRequest>(
     ),
     ClusterSchedule: keepZero(settingField),
     ClusterKeep: keepZero(settingField),
+    CreateRepository: settingField,
     SkipCheck: flag,
   },
   { defaults: {} },
@@ -69,6 +71,8 @@ export function parseTargetName({ Name = "" }: TargetRequest): string {
 export function applyTargetRequest(request: TargetRequest, before: TargetSettings | undefined): TargetSettings {
   if (before !== undefined && (request.Name ?? request.Key) !== undefined)
     throw createBadRequestError("the Name and Key of a backup target cannot be changed: add another target");
+  if (before === undefined && request.CreateRepository !== undefined)
+    throw createBadRequestError("CreateRepository applies only to an existing backup target: remove it");
   const url = request.URL === undefined && before !== undefined ? before.url : parseUrl(request.URL ?? "");
   const key = before?.key ?? request.Key ?? "";
   if (!/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/.test(key))
@@ -145,7 +149,15 @@ function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy):
 }
 
 const runRequest = objectSchema<RunRequest>(
-  { Slot: count, Backup: settingField, From: settingField, Target: settingField, Node: settingField, DryRun: flag },
+  {
+    Slot: count,
+    Backup: settingField,
+    From: settingField,
+    Target: settingField,
+    Node: settingField,
+    DryRun: flag,
+    IncludeRecent: flag,
+  },
   { defaults: {} },
 );
 
@@ -185,6 +197,9 @@ const jobReport = objectSchema<JobReport>(
     pausedMs: keepZero(count),
     snapshotIds: list(snapshotId, 1_000),
     previousVolumes: list(truncatedString(255), 1_000),
+    outsideData: outsideDataList,
+    repositoryWarning: truncatedString(1_000),
+    isUncached: flag,
   },
   { defaults: { state: "failed" } },
 );

@@ -18,6 +18,7 @@ import {
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
+import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
 import { applySwaps, installVolumes, resumeRenames } from "./install-job.ts";
 import { PauseLeases } from "./pause-leases.ts";
@@ -43,11 +44,22 @@ export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "ca
 
 interface ActiveJob {
   readonly runId: string;
+  /** The URL of the job's repository. */
+  readonly repository: string;
   readonly cancellation: AbortController;
   readonly ended: Promise<void>;
   readonly progress: { bytes?: number; totalBytes?: number | undefined; message?: string | undefined };
 }
 
+interface RepositoryUse extends Pick<RepositoryOptions, "signal" | "onWait"> {
+  /**
+   * The name of a temporary cache that replaces the node's cache. `--no-cache` would also read everything from the
+   * target, but needs a separate request for each directory in the backup.
+   */
+  readonly emptyCache?: string | undefined;
+}
+
+const temporaryCaches = "temporary-caches";
 const listTimeoutMs = 45_000;
 const maxErrorLength = 3_000;
 
@@ -87,6 +99,7 @@ export class BackupRunner {
       await rm(this.#options.secretDirectory, { recursive: true, force: true });
       await this.#store.load();
       for (const record of this.#store.installs.values()) await resumeRenames(record);
+      await rm(join(this.#options.directory, temporaryCaches), { recursive: true, force: true });
     } catch (error) {
       this.#options.log("error", "failed to resume backup jobs", { reason: getErrorMessage(error) });
     }
@@ -169,8 +182,12 @@ export class BackupRunner {
     const cancellation = new AbortController();
     const signal = AbortSignal.any([cancellation.signal, this.#options.signal]);
     const progress: ActiveJob["progress"] = {};
-    // Wait for canceled jobs to finish first, because they may still hold a repository lock or a staging volume.
-    const canceledJobs = [...this.#activeJobs.values()].filter((job) => job.cancellation.signal.aborted);
+    // Wait for canceled jobs to finish first, because they may still hold a repository lock or a staging volume. Jobs
+    // on other repositories are excluded, so that a process that hangs on one file server does not block all backups.
+    const repository = `${access.targetUrl}/${access.path}`;
+    const canceledJobs = [...this.#activeJobs.values()].filter(
+      (job) => job.cancellation.signal.aborted && (job.repository === repository || job.runId === runId),
+    );
     const finish = async (): Promise<void> => {
       try {
         await Promise.all(canceledJobs.map(({ ended }) => ended));
@@ -193,7 +210,7 @@ export class BackupRunner {
       this.#uploads.delete(id);
       this.cleanUp();
     });
-    const job = { runId, cancellation, ended, progress };
+    const job = { runId, repository, cancellation, ended, progress };
     this.#activeJobs.set(id, job);
     return job;
   }
@@ -213,7 +230,8 @@ export class BackupRunner {
     };
     const context: JobContext = { ...this.#options, store: this.#store, leases: this.#leases, signal, onProgress };
     if (job.kind === "install") return await installVolumes(id, job, context, onWait);
-    return await this.#withRepository(access, { signal, onWait }, async (repository) => {
+    const emptyCache = job.kind === "restore" && job.verifies !== undefined ? id : undefined;
+    return await this.#withRepository(access, { signal, onWait, emptyCache }, async (repository) => {
       switch (job.kind) {
         case "volumes":
           return await backUpVolumes(job, repository, context);
@@ -221,8 +239,12 @@ export class BackupRunner {
           return await backUpDump(job, repository, context);
         case "state":
           return await backUpState(job, await this.#getUpload(id).read(signal), repository, context);
-        case "restore":
-          return await restoreBackup(item, job, repository, context);
+        case "restore": {
+          const result = await restoreBackup(item, job, repository, context);
+          if (job.verifies === undefined) return result;
+          await requireLastBackup(job.verifies.lastBackup, repository);
+          return { ...result, isUncached: true };
+        }
         case "commit":
           await repository.commit(job.snapshotIds);
           return {};
@@ -244,15 +266,18 @@ export class BackupRunner {
 
   async #withRepository<Result>(
     access: RepositoryAccess,
-    options: Pick<RepositoryOptions, "signal" | "onWait">,
+    { emptyCache, ...options }: RepositoryUse,
     work: (repository: Repository) => Promise<Result>,
   ): Promise<Result> {
     const { directory, clock } = this.#options;
-    const restic = await Restic.open(access, { ...this.#options, cacheDirectory: join(directory, "cache") });
+    const cacheDirectory =
+      emptyCache === undefined ? join(directory, "cache") : join(directory, temporaryCaches, emptyCache);
+    const restic = await Restic.open(access, { ...this.#options, cacheDirectory });
     try {
       return await work(new Repository({ ...options, restic, clock }));
     } finally {
       await restic.close();
+      if (emptyCache !== undefined) await rm(cacheDirectory, { recursive: true, force: true });
     }
   }
 

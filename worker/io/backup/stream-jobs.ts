@@ -1,12 +1,13 @@
 import { type DumpJob, dumpFileName, type StateJob, stateFileName } from "../../../model/backup/job.ts";
 import type { ExecResult } from "../../engine/engine.ts";
+import { prepareBackup } from "./checks.ts";
 import type { JobContext, JobResult } from "./context.ts";
 import type { ChunkWriter } from "./restic/process.ts";
 import type { Repository } from "./restic/repository.ts";
 
 /** Backs up the output of the dump command. A snapshot is stored only if the command exits with 0. */
 export function backUpDump(job: DumpJob, repository: Repository, context: JobContext): Promise<JobResult> {
-  return backUpFile({ fileName: dumpFileName, tags: job.tags }, repository, context, async (write, signal) => {
+  return backUpFile({ ...job, fileName: dumpFileName }, repository, context, async (write, signal) => {
     const containerId = context.findContainer(job.taskId);
     if (containerId === undefined) throw new Error("the dump command cannot run, because the task is not running");
     let bytes = 0;
@@ -25,7 +26,7 @@ export function backUpState(
   repository: Repository,
   context: JobContext,
 ): Promise<JobResult> {
-  return backUpFile({ fileName: stateFileName, tags: job.tags }, repository, context, async (write) => {
+  return backUpFile({ ...job, fileName: stateFileName }, repository, context, async (write) => {
     for (const chunk of chunks) await write(chunk);
   });
 }
@@ -37,12 +38,12 @@ export function requireSuccessfulExit(purpose: "dump" | "restore" | "check", { e
 }
 
 async function backUpFile(
-  file: { readonly fileName: string; readonly tags: readonly string[] },
+  job: (DumpJob | StateJob) & { readonly fileName: string },
   repository: Repository,
-  { onProgress }: JobContext,
+  context: JobContext,
   produce: (write: ChunkWriter, signal: AbortSignal) => Promise<void>,
 ): Promise<JobResult> {
-  await repository.listOrCreate(file.tags);
-  const { snapshotId, ...sizes } = await repository.backUpStream({ ...file, onProgress }, produce);
-  return { snapshotIds: [snapshotId], ...sizes };
+  const { findings } = await prepareBackup(job, repository, context);
+  const { snapshotId, ...sizes } = await repository.backUpStream({ ...job, onProgress: context.onProgress }, produce);
+  return { snapshotIds: [snapshotId], ...sizes, ...findings };
 }

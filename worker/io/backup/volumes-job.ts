@@ -2,6 +2,7 @@ import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { Semaphore } from "../executor/semaphore.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
+import { prepareBackup } from "./checks.ts";
 import { awaitAll, type JobContext, type JobResult } from "./context.ts";
 import { findRecentFiles, updateChangeTimes } from "./recent-files.ts";
 import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
@@ -31,17 +32,28 @@ interface BackupSource {
 }
 
 export async function backUpVolumes(job: VolumesJob, repository: Repository, context: JobContext): Promise<JobResult> {
-  const { engine, clock, leases, signal } = context;
+  const { engine } = context;
   const volumes = await Promise.all(
     job.volumes.map(async (volume) => ({ ...volume, directory: await getMountPoint(engine, volume.name) })),
   );
   // Tag snapshots with the ID of the engine's volume store. The path alone does not identify a volume, because replicas
   // on different nodes use the same path.
   const sourceTag = `source=${await engine.volumeStore.id()}`;
-  const snapshots = await repository.listOrCreate([sourceTag]);
+  const { snapshots: allSnapshots, findings } = await prepareBackup(job, repository, context);
+  const snapshots = allSnapshots.filter(({ tags }) => tags.includes(sourceTag));
   const sources = volumes.map(({ name, tags, directory }): BackupSource => {
     return { name, directory, tags: [...tags, sourceTag], ...findParentSnapshot(snapshots, directory) };
   });
+  return { ...(await copyVolumes(job, sources, repository, context)), ...findings };
+}
+
+async function copyVolumes(
+  job: VolumesJob,
+  sources: readonly BackupSource[],
+  repository: Repository,
+  context: JobContext,
+): Promise<JobResult> {
+  const { engine, clock, leases, signal } = context;
   const run = (list: readonly BackupSource[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
     runBackupPass(list, options, repository, context);
   const startedAt = clock.now();

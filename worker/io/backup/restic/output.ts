@@ -64,3 +64,7 @@ export function isMissingRepository(error: unknown): boolean {
 export function isLocked(error: unknown): boolean {
   return error instanceof ResticError && error.message.includes("repository is already locked");
 }
+
+export function isWrongPassword(error: unknown): boolean {
+  return error instanceof ResticError && error.message.includes("wrong password or no key found");
+}

@@ -3,12 +3,13 @@ import { basename, dirname, resolve } from "node:path";
 import type { Writable } from "node:stream";
 import type { Clock, Instant } from "../../../../base/clock.ts";
 import { wait } from "../../../../base/io/wait.ts";
-import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
+import { completeTag, isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { removeStaleLocks } from "./locks.ts";
-import { isLocked, isMissingRepository, ResticError, type ResticMessage } from "./output.ts";
+import { isLocked, isMissingRepository, isWrongPassword, ResticError, type ResticMessage } from "./output.ts";
 import type { ChunkWriter } from "./process.ts";
 import type { Restic, ResticCommand } from "./restic.ts";
+import { createReserve, releaseReserve } from "./space-reserve.ts";
 
 export interface StoredSnapshot extends Snapshot {
   readonly time: Instant;
@@ -88,11 +89,23 @@ export class Repository {
     }
   }
 
-  /** Like `list`, but creates the repository if it does not exist. */
-  async listOrCreate(tags: readonly string[]): Promise<readonly StoredSnapshot[]> {
-    const snapshots = await this.list(tags);
-    if (snapshots === undefined) await this.#run(["init"]);
-    return snapshots ?? [];
+  get location(): Restic["location"] {
+    return this.#options.restic.location;
+  }
+
+  async create(): Promise<void> {
+    await this.#run(["init"]);
+  }
+
+  /** Whether the target has a repository at that path. This check does not need that repository's password. */
+  async hasSibling(path: string): Promise<boolean> {
+    try {
+      await this.#run(["cat", "config", "--no-lock", "--no-cache", `--repo=${this.location.targetUrl}/${path}`]);
+    } catch (error) {
+      if (isMissingRepository(error)) return false;
+      if (!isWrongPassword(error)) throw new Error("failed to read the other repositories in the target");
+    }
+    return true;
   }
 
   /**
@@ -147,12 +160,25 @@ export class Repository {
       (id) => !completeSnapshots.some((one) => one.id.startsWith(id) || one.original?.startsWith(id)),
     );
     if (missingId !== undefined) throw new Error(`snapshot ${missingId} is missing from the repository`);
+    await createReserve(this.location);
   }
 
+  /** Removes the snapshots, and all data that no snapshot uses. */
   async forget(ids: readonly string[]): Promise<void> {
-    await this.retryWhileLocked(() =>
-      this.#run(ids.length === 0 ? ["prune"] : ["forget", "--prune", ...ids.map(requireValidSnapshotId)]),
-    );
+    const snapshotIds = ids.map(requireValidSnapshotId);
+    const run = (...args: readonly string[]): Promise<string> => this.retryWhileLocked(() => this.#run(args));
+    try {
+      await (ids.length === 0 ? run("prune") : run("forget", "--prune", ...snapshotIds));
+    } catch (error) {
+      if (!(error instanceof ResticError && isOutOfSpace(error.message))) throw error;
+      // A normal prune copies the data that is still used before it deletes a file. First delete only the files that
+      // are entirely unused, which needs space only for the lock and the new index.
+      await releaseReserve(this.location);
+      if (ids.length > 0) await run("forget", ...snapshotIds);
+      await run("prune", "--max-repack-size=0");
+      await run("prune");
+    }
+    await createReserve(this.location);
   }
 
   /** Whether `restore` leaves holes in sparse files, which then need less disk space than their size. */

@@ -55,6 +55,7 @@ exit 125`;
 /** Runs the restic binary on this host with the credentials for one repository. */
 export class Restic {
   readonly minorVersion: number;
+  readonly location: Pick<RepositoryAccess, "targetUrl" | "path">;
   readonly #directory: string;
   readonly #settings: AccessSettings;
   readonly #secrets: readonly string[];
@@ -95,7 +96,8 @@ export class Restic {
     this.minorVersion = parts.minorVersion;
     this.#directory = parts.directory;
     this.#settings = parts.settings;
-    const { password, credentials } = parts.access;
+    const { targetUrl, path, password, credentials } = parts.access;
+    this.location = { targetUrl, path };
     this.#secrets = [password, credentials.secretAccessKey, credentials.accessKeyId].flatMap((secret) => secret || []);
   }
 

@@ -92,6 +92,7 @@ function describeRun(run: RunSummary): string {
     Bytes !== undefined && formatBytes(Bytes),
     AddedBytes !== undefined && `${formatBytes(AddedBytes)} new`,
     DowntimeMs !== undefined && `downtime ${formatSeconds(DowntimeMs)}`,
+    ...(run.Warnings ?? []),
   ];
   return details.filter(Boolean).join(" · ");
 }

@@ -10,6 +10,9 @@ const conditions: Readonly<Record<BackupCondition, readonly [Tone, string]>> = {
   "backup-failed": ["bad", "failed"],
   overdue: ["bad", "overdue"],
   "verify-failed": ["bad", "verify failed"],
+  incomplete: ["bad", "incomplete"],
+  "wrong-repository": ["bad", "check the target"],
+  delayed: ["bad", "delayed"],
   "prune-failed": ["busy", "prune failed"],
 };
 

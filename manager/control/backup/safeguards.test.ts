@@ -1,0 +1,276 @@
+import { describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { omit } from "../../../base/collections.ts";
+import { asId } from "../../../base/id.ts";
+import type { JobReport } from "../../../model/backup/job.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import { findProblems } from "../../api/overview/problem.ts";
+import { getRepositoryExpectation } from "../../backup/known-repositories.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { createDraft } from "../../store/draft.ts";
+import { advanceBackups } from "./advance.ts";
+import { applyFindings } from "./findings.ts";
+import { dayMs, hourMs, minuteMs, Simulation, targetSettings } from "./test/simulation.ts";
+
+const daily = "skein.backup.schedule=@daily";
+
+const listProblems = ({ state, leader }: Simulation): readonly string[] =>
+  findProblems(state, leader.now).flatMap(({ title }) => (/backup/.test(title) ? [title] : []));
+
+function withBackup(...options: readonly string[]): Simulation {
+  const simulation = new Simulation().deploy(...options);
+  simulation.backUp();
+  return simulation.settle();
+}
+
+function addService(simulation: Simulation, name: string, stack: string, ...options: readonly string[]): void {
+  const volume = `${stack}_${name}`;
+  simulation.node("w1").volumes.set(volume, 1);
+  const common = [`volume=${volume}:/data`, "skein.backup.to=offsite", `label=com.docker.stack.namespace=${stack}`];
+  simulation.settle().run({ kind: "createService", spec: serviceSpec(volume, [...common, ...options]) });
+  simulation.settle();
+}
+
+function backUp(simulation: Simulation, name: string): string {
+  return (
+    simulation.run({ kind: "backUpService", id: assertPresent(simulation.state.serviceByName(name), name).id }).id ?? ""
+  );
+}
+
+/** Returns the run's first job, and lets the run finish. */
+function getJob(simulation: Simulation, id: string, step: BackupRun["step"] = "store") {
+  simulation.stepUntil(id, step);
+  const job = simulation.getRun(id).job?.spec;
+  simulation.settle();
+  return job;
+}
+
+/** Makes a backup whose `store` job ends with these changes to the node's report. */
+function backUpWithReport(simulation: Simulation, changes: Partial<JobReport>): BackupRun {
+  const id = simulation.backUp();
+  simulation.stepUntil(id, "store");
+  const jobId = simulation.getRun(id).job?.id ?? "";
+  while (simulation.node("w1").getReport(jobId) === undefined) simulation.step();
+  const report = { ...assertPresent(simulation.node("w1").getReport(jobId), "a report"), ...changes };
+  simulation.run({ kind: "reportBackupJob", id, jobId, report });
+  return simulation.settle().getRun(id);
+}
+
+describe("known repositories", () => {
+  const updateTarget = (simulation: Simulation, changes: { createRepository?: string; url?: string }): void => {
+    const { url = targetSettings.url, ...rest } = changes;
+    const version = simulation.state.backupTarget("offsite")?.meta.version ?? 0;
+    simulation.run({ kind: "updateBackupTarget", id: "offsite", version, target: { ...targetSettings, url }, ...rest });
+  };
+
+  test("lets only the first backup create a repository, even after the service or the target was changed", () => {
+    const simulation = new Simulation().deploy();
+    expect(getJob(simulation, simulation.backUp())).toHaveProperty("expects", { target: "offsite", siblings: [] });
+    updateTarget(simulation, {});
+    simulation.run({ kind: "removeService", id: simulation.service.id });
+    simulation.wait(minuteMs).deploy();
+    expect(getJob(simulation, simulation.backUp())).toHaveProperty("expects", { target: "offsite", exists: true });
+  });
+
+  test("requires the other repositories for a first backup, and remembers the repository of the cluster state", () => {
+    const simulation = withBackup();
+    const backUpCluster = () => getJob(simulation, simulation.run({ kind: "backUpCluster", id: "offsite" }).id ?? "");
+    expect(backUpCluster()).toMatchObject({ expects: { siblings: ["services/db"] } });
+    expect(backUpCluster()).toMatchObject({ expects: { exists: true } });
+  });
+
+  test("requires the repository in the second pass of a backup that stops the task", () => {
+    const simulation = withBackup("skein.backup.mode=stop");
+    expect(getJob(simulation, simulation.backUp())).toMatchObject({ expects: { exists: true } });
+  });
+
+  test.each(["backupRun", "backupSchedule"] as const)(
+    "recognizes an older version's repository without any %s",
+    (table) => {
+      const simulation = withBackup();
+      const draft = createDraft(simulation.state);
+      draft.put("backupTarget", omit(assertPresent(draft.backupTarget("offsite"), "the target"), ["repositories"]));
+      for (const { id } of [...draft.all(table)]) draft.drop(table, id);
+      expect(getRepositoryExpectation(draft, assertPresent(simulation.runs[0], "a run")).exists).toBe(true);
+    },
+  );
+
+  test.each([{ createRepository: "services/db" }, { createRepository: "all" }, { url: "/new" }])(
+    "lets one backup create the repository again after the update %j",
+    (changes) => {
+      const simulation = withBackup();
+      updateTarget(simulation, changes);
+      expect(getJob(simulation, simulation.backUp())).not.toHaveProperty("expects.exists");
+      expect(getJob(simulation, simulation.backUp())).toHaveProperty("expects.exists", true);
+    },
+  );
+
+  test("rejects the creation of a repository that no backup uses", () => {
+    expect(() => updateTarget(withBackup(), { createRepository: "db" })).toThrow(
+      "use one of services/db, cluster, all",
+    );
+  });
+
+  test("raises an alert when the node doubts that it has written to the right repository", () => {
+    const simulation = withBackup();
+    expect(backUpWithReport(simulation, { repositoryWarning: "not mounted" }).warnings).toEqual(["not mounted"]);
+    expect(listProblems(simulation)).toEqual(["The last backup of db may be in the wrong place"]);
+    backUpWithReport(simulation, {});
+    expect(listProblems(simulation)).toEqual([]);
+  });
+});
+
+describe("verification", () => {
+  test("requires the last good backup when a scheduled verification finds only an older backup", () => {
+    const simulation = withBackup("skein.backup.verify=@daily");
+    const { snapshots } = simulation.target;
+    const olderSnapshots = [...snapshots];
+    simulation.wait(hourMs).backUp();
+    const time = simulation.settle().backups[0]?.time;
+    simulation.target.snapshots = olderSnapshots;
+    const jobs: unknown[] = [];
+    simulation.onStep = () => jobs.push(...simulation.listJobs(asId("w1")).map(({ job }) => job));
+    simulation.wait(dayMs);
+    expect(jobs[0]).toMatchObject({ verifies: { lastBackup: { service: "db", slot: 1, time } } });
+  });
+
+  test("warns when an older node does not confirm that it has read the target", () => {
+    const simulation = withBackup();
+    const run = { ...assertPresent(simulation.runs[0], "a run"), kind: "verify", nodeId: asId<"node">("w1") } as const;
+    const getWarnings = (report: JobReport) => applyFindings(createDraft(simulation.state), run, report).warnings;
+    expect(getWarnings({ state: "complete" })).toEqual([expect.stringContaining("upgrade Skein")]);
+    expect(getWarnings({ state: "complete", isUncached: true })).toBeUndefined();
+  });
+});
+
+describe("data outside the volumes", () => {
+  const report = { outsideData: [{ kind: "anonymous-volume", path: "/data/db" }] } as const;
+
+  test("rejects the backup until a label accepts leaving the data out", () => {
+    const simulation = new Simulation().deploy();
+    expect(backUpWithReport(simulation, report).error).toContain("skein.volume-ignore=/data/db");
+    expect([simulation.backups, listProblems(simulation)]).toEqual([[], ["The last backup of db failed"]]);
+    simulation.update("skein.volume-ignore=/data/db");
+    expect(backUpWithReport(simulation.settle(), report)).not.toHaveProperty("warnings");
+    expect([simulation.backups.length, listProblems(simulation)]).toEqual([1, []]);
+  });
+
+  test("keeps making a dump, and raises an alert until a label accepts leaving the data out", () => {
+    const simulation = new Simulation().deploy("skein.backup.command=dump");
+    expect(backUpWithReport(simulation, report)).toMatchObject({
+      state: "complete",
+      warnings: [expect.stringContaining("/data/db")],
+    });
+    expect(listProblems(simulation)).toEqual(["The backups of db are incomplete"]);
+    simulation.update("skein.volume-ignore=/data/db");
+    expect(listProblems(simulation)).toEqual([]);
+  });
+
+  test("only warns if an older version has created the service's schedule", () => {
+    const simulation = withBackup();
+    const id = simulation.backUp();
+    simulation.stepUntil(id, "store");
+    const draft = createDraft(simulation.state);
+    const schedule = assertPresent(draft.backupSchedule(simulation.service.id), "a schedule");
+    draft.put("backupSchedule", omit(schedule, ["requiresAllData"]));
+    advanceBackups(draft, { now: simulation.leader.now, mint: () => asId("id"), leaderId: simulation.leaderId });
+    const run = { ...simulation.getRun(id), nodeId: asId<"node">("w1") };
+    expect(applyFindings(draft, run, { state: "complete", ...report }).warnings).toHaveLength(1);
+  });
+});
+
+describe("retention", () => {
+  const full = { state: "failed", error: "restic backup failed with exit code 1: no space left on device" } as const;
+  const prune = (simulation: Simulation, includesRecent: boolean): Simulation => {
+    simulation.run({ kind: "pruneBackups", id: simulation.service.id, includesRecent });
+    return simulation.settle();
+  };
+
+  test("keeps a manual backup for 14 days", () => {
+    const simulation = withBackup(daily, "skein.backup.keep=1d");
+    const [manual] = simulation.backups;
+    expect(simulation.wait(14 * dayMs).backups).toContainEqual(manual);
+    expect(simulation.wait(dayMs).backups).not.toContainEqual(manual);
+  });
+
+  test("keeps a scheduled backup when a manual backup follows on the same day", () => {
+    const simulation = new Simulation().deploy(daily, "skein.backup.keep=7d/4w/6m").wait(dayMs);
+    simulation.backUp();
+    expect(simulation.settle().backups).toHaveLength(2);
+  });
+
+  test("applies a lower retention policy at once only while backups are failing", () => {
+    const simulation = new Simulation().deploy(daily, "skein.backup.keep=9l").wait(5 * dayMs);
+    simulation.update("skein.backup.keep=4l");
+    expect(simulation.settle().backups).toHaveLength(5);
+    expect(backUpWithReport(simulation, full).error).toContain("skein backup prune --include-recent db");
+    expect(simulation.backups).toHaveLength(4);
+    simulation.update("skein.backup.keep=1l");
+    expect(simulation.settle().backups).toHaveLength(1);
+  });
+
+  test("removes the data of a backup that filled the target, even if no snapshot has expired", () => {
+    const simulation = withBackup();
+    const id = simulation.backUp();
+    simulation.stepUntil(id, "store");
+    simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report: full });
+    expect(getJob(simulation, simulation.runs.at(-1)?.id ?? "", "forget")).toEqual({ kind: "forget", snapshotIds: [] });
+  });
+
+  test("removes recent backups only on request, and never the newest backup", () => {
+    const simulation = withBackup("skein.backup.keep=1l");
+    const id = simulation.wait(minuteMs).backUp();
+    expect(prune(simulation.settle(), false).backups).toHaveLength(2);
+    expect(prune(simulation, true).backups).toMatchObject([{ id }]);
+  });
+});
+
+describe("waiting runs", () => {
+  /** Advances only the leader, so that every started job hangs. */
+  function hang(simulation: Simulation, ms: number): void {
+    simulation.leader.now += ms;
+    simulation.run({ kind: "advanceBackups", leaderId: simulation.leaderId });
+  }
+  const listStates = ({ runs }: Simulation): readonly string[] =>
+    runs.filter(({ isScheduled, kind }) => isScheduled && kind === "backup").map(({ state }) => state);
+
+  test("starts another stack's backup while one stack's backup and verification hang", () => {
+    const simulation = withBackup();
+    addService(simulation, "db", "blog", "skein.backup.schedule=* * * * *");
+    simulation.run({ kind: "verifyBackup", id: simulation.service.id, target: "offsite", backups: simulation.backups });
+    simulation.backUp();
+    hang(simulation, 0);
+    hang(simulation, minuteMs);
+    expect(listStates(simulation)).toEqual(["running"]);
+  });
+
+  test("starts a cluster state backup at once, and a third stack's backup after 15 minutes, while two stacks hang", () => {
+    const simulation = new Simulation();
+    simulation.leaderId = asId("w1");
+    const target = { ...targetSettings, url: "/mnt", clusterState: { schedule: "* * * * *" } };
+    simulation.run({ kind: "addBackupTarget", id: "nas", target });
+    for (const stack of ["a", "b"]) addService(simulation, "db", stack);
+    addService(simulation, "db", "c", "skein.backup.schedule=* * * * *");
+    for (const name of ["a_db", "b_db"]) backUp(simulation, name);
+    hang(simulation, 0);
+    hang(simulation, minuteMs);
+    expect(listStates(simulation)).toEqual(["queued", "running"]);
+    hang(simulation, 14 * minuteMs);
+    expect(listStates(simulation)).toEqual(["running", "running"]);
+  });
+
+  test("raises an alert after a wait of an hour, and fails the run after 12 hours", () => {
+    const simulation = new Simulation();
+    for (const name of ["db", "files"])
+      addService(simulation, name, "shop", `skein.backup.timeout=${name === "db" ? 168 : 1}h`);
+    const [, id = ""] = ["shop_db", "shop_files"].map((name) => backUp(simulation, name));
+    hang(simulation, 0);
+    hang(simulation, hourMs - 1);
+    expect(listProblems(simulation)).toEqual([]);
+    hang(simulation, 1);
+    expect(listProblems(simulation)).toEqual(["A backup run of shop_files has been waiting for too long"]);
+    hang(simulation, 11 * hourMs);
+    expect(simulation.getRun(id).error).toContain("did not start within");
+    expect(listProblems(simulation)).toEqual(["The last backup of shop_files failed"]);
+  });
+});

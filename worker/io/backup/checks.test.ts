@@ -1,0 +1,124 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { RepositoryExpectation, RestoreJob, VolumesJob } from "../../../model/backup/job.ts";
+import { formatTags } from "../../../model/backup/stored-backup.ts";
+import { findUnmountedParent } from "./checks.ts";
+import { createFastRepository } from "./test/fast-repository.ts";
+import { BackupNode } from "./test/node.ts";
+
+let node: BackupNode;
+beforeEach(async () => {
+  node = await BackupNode.create();
+  writeFileSync(node.path("data", "rows"), "orders");
+});
+afterEach(() => node.close());
+
+const lastBackup = { service: "db", slot: 1, time: 1_000 };
+const tags = formatTags({ ...lastBackup, id: "b", clusterId: "c" }, { partCount: 1, volume: "data", path: "/data" });
+const backUp = (expects: Omit<RepositoryExpectation, "target"> = {}, more: Partial<VolumesJob> = {}) =>
+  node.run({ kind: "volumes", volumes: [{ name: "data", tags }], expects: { target: "nas", ...expects }, ...more });
+
+/** Makes a complete backup, which fills the node's cache, and returns the job that verifies it. */
+async function createBackup(): Promise<RestoreJob> {
+  await node.run({ kind: "commit", snapshotIds: (await backUp()).snapshotIds ?? [] });
+  const volumes = (await node.list()).map((snapshot) => ({ name: "data", stagingName: "staging", snapshot }));
+  return { kind: "restore", volumes, verifies: { lastBackup } };
+}
+
+describe("verification", () => {
+  test("fails when any single file that the backup needs is damaged in the target", async () => {
+    const job = await createBackup();
+    const files = readdirSync(node.repository, { recursive: true, encoding: "utf8" }).filter((path) =>
+      /^config$|[0-9a-f]{64}$/.test(path),
+    );
+    expect(files.map((path) => path.split("/")[0]).sort()).toEqual([
+      "config",
+      "data",
+      "data",
+      "index",
+      "keys",
+      "snapshots",
+    ]);
+    // A restore fills the cache with every kind of file that restic caches.
+    expect(await node.run({ kind: "restore", volumes: job.volumes })).toMatchObject({ state: "complete" });
+    for (const path of files) {
+      const file = `${node.repository}/${path}`;
+      const content = readFileSync(file);
+      rmSync(file);
+      writeFileSync(file, Buffer.alloc(content.length));
+      expect([path, (await node.run(job)).state]).toEqual([path, "failed"]);
+      writeFileSync(file, content);
+    }
+    expect(await node.run(job)).toMatchObject({ state: "complete", isUncached: true });
+    expect(readdirSync(`${node.directory}/state/temporary-caches`)).toEqual([]);
+  }, 120_000);
+
+  test("fails when the repository lacks the last good backup", async () => {
+    const job = { ...(await createBackup()), verifies: { lastBackup: { ...lastBackup, time: 2_000 } } };
+    expect((await node.run(job)).error).toContain(
+      "the newest backup, from 1970-01-01T00:00:02Z, is damaged or missing",
+    );
+  });
+});
+
+describe("missing repositories", () => {
+  test("creates nothing when a repository that had backups is missing", async () => {
+    rmSync(`${node.access.targetUrl}/stacks`, { recursive: true });
+    const expects = { target: "nas", exists: true } as const;
+    const dump = await node.run({ kind: "dump", taskId: node.taskId, command: "dump", tags, expects });
+    for (const { error } of [await backUp(expects), dump])
+      expect(error).toContain("skein backup target update --create-repository stacks/shop nas");
+    expect(readdirSync(node.access.targetUrl)).toEqual([]);
+  });
+
+  test("creates a new repository only if one of the target's other repositories is present", async () => {
+    rmSync(node.repository, { recursive: true });
+    node.wrapRestic(`case "$*" in *" init") echo created >&2; exit 1;; esac`);
+    const siblings = ["stacks/deleted", "stacks/blog"];
+    const { error } = await backUp({ siblings });
+    expect(error).toContain("mount the storage on this node");
+    expect(error).not.toContain("blog");
+    createFastRepository(`${node.access.targetUrl}/stacks/blog`, "another password");
+    expect((await backUp({ siblings })).error).toBe("restic init failed with exit code 1: created");
+  });
+
+  test("stores the backup with a warning when the repository lacks the previous backup", async () => {
+    expect(await backUp({ exists: true, lastBackup })).toMatchObject({
+      state: "complete",
+      repositoryWarning: expect.stringContaining("missing"),
+    });
+    await createBackup();
+    expect(await backUp({ exists: true, lastBackup })).not.toHaveProperty("repositoryWarning");
+  });
+
+  test("finds a mount point in fstab that contains the target but is not mounted", async () => {
+    const fstab = `${node.directory}/fstab`;
+    const find = (...lines: readonly string[]) => {
+      writeFileSync(fstab, lines.join("\n"));
+      return findUnmountedParent(node.repository, fstab);
+    };
+    const { targetUrl } = node.access;
+    expect(await find("/dev/a / ext4", `#nas:/b ${targetUrl} nfs`, `nas:/b ${targetUrl}/stack nfs`)).toBeUndefined();
+    expect(await find(`nas:/b\t${targetUrl}/ nfs nofail 0 0`)).toBe(targetUrl);
+  });
+});
+
+test("reports the files in a writable bind mount when the service has no container", async () => {
+  mkdirSync(`${node.directory}/uploads`);
+  writeFileSync(`${node.directory}/uploads/photo`, "");
+  const inspects = { volumes: [], bindMounts: [{ source: `${node.directory}/uploads`, target: "/uploads" }] };
+  expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "bind-mount", path: "/uploads" }]);
+});
+
+test("prunes a full target by releasing the reserved space", async () => {
+  const { volumes } = await createBackup();
+  const reserve = `${node.repository}/skein-reserve`;
+  expect(statSync(reserve).size).toBe(1024 * 1024);
+  node.wrapRestic(
+    `case "$*" in *forget*|*prune*) [ ! -e ${reserve} ] || { echo no space left on device >&2; exit 1; };; esac`,
+  );
+  expect(await node.run({ kind: "forget", snapshotIds: [volumes[0]?.snapshot?.id ?? ""] })).toEqual({
+    state: "complete",
+  });
+  expect([(await node.restic("list", "packs")).trim(), existsSync(reserve)]).toEqual(["", true]);
+});
