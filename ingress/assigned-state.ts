@@ -28,13 +28,15 @@ export function buildProxyState(
   const certificates = new Map<string, ProxyCertificate>();
   const claimedHostPaths = new Set<string>();
   for (const service of services) {
+    let lacksCertificate = false;
     for (const { host, fileId } of service.certificates) {
       const pem = read(fileId);
-      if (pem !== undefined && !certificates.has(host)) certificates.set(host, { host, pem });
+      if (pem === undefined) lacksCertificate = true;
+      else if (!certificates.has(host)) certificates.set(host, { host, pem });
     }
     for (const route of service.routes) {
       const id = getRouteId(service.serviceId, route);
-      const reason = findMissingFile(service, route, read);
+      const reason = findMissingFile(route, read, lacksCertificate);
       if (reason !== undefined) rejections.push({ kind: "route", id, reason });
       for (const proxyRoute of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
         const hosts = claimHosts(proxyRoute, claimedHostPaths);
@@ -86,16 +88,17 @@ function claimHosts({ hosts, path }: ProxyRoute, claimedHostPaths: Set<string>):
 }
 
 function findMissingFile(
-  { certificates }: RoutesItem,
   { tls, authSecretName }: AssignedRoute,
   read: ReadFile,
+  lacksCertificate: boolean,
 ): string | undefined {
   const missingSecretName = [tls.kind === "secret" ? tls.secretName : undefined, authSecretName].find(
     (name) => name !== undefined && read(getProxyFileId("secret", name)) === undefined,
   );
   if (missingSecretName !== undefined) return `secret ${missingSecretName} is not available on this node`;
-  const lacksCertificate = tls.kind !== "off" && certificates.some(({ fileId }) => read(fileId) === undefined);
-  return lacksCertificate ? "the certificate is not available until this node connects to the leader" : undefined;
+  return tls.kind !== "off" && lacksCertificate
+    ? "the certificate is not available until this node connects to the leader"
+    : undefined;
 }
 
 interface RouteContext {

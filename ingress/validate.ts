@@ -35,6 +35,7 @@ export function validateState(state: ProxyState): {
     return reason === undefined;
   };
   const { acmeThumbprint = "", ...rest } = state;
+  normalizedPems = new Map(state.certificates.map(({ pem }) => [pem, normalizedPems.get(pem) ?? normalizePem(pem)]));
   return {
     rejections,
     state: {
@@ -43,7 +44,7 @@ export function validateState(state: ProxyState): {
         acceptOrRecordRejection("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
       ),
       certificates: state.certificates
-        .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
+        .map(({ host, pem }) => ({ host, pem: normalizedPems.get(pem) ?? "" }))
         .filter((certificate) =>
           acceptOrRecordRejection("certificate", certificate.host, findCertificateError(certificate)),
         ),
@@ -85,6 +86,9 @@ function findCertificateError({ host, pem }: ProxyCertificate): string | undefin
   if (!pem.includes("BEGIN CERTIFICATE")) return "the PEM data contains no certificate";
   return pem.includes("PRIVATE KEY-----") ? undefined : "the PEM data contains no unencrypted private key";
 }
+
+/** The results of `normalizePem` for the most recent state, so that an update parses only the new certificates. */
+let normalizedPems: ReadonlyMap<string, string> = new Map();
 
 /**
  * Extracts the PEM blocks and drops empty lines. HAProxy's runtime API would treat an empty line as the end of the

@@ -1,4 +1,5 @@
 import type { ServiceId } from "../../base/id.ts";
+import type { IssuedCertificate } from "../../model/http/certificate.ts";
 import { listRouteReferences } from "../../model/http/claims.ts";
 import { decodeContent } from "../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
@@ -65,9 +66,9 @@ export class ProxyPart {
     for (const { id, host } of listRequiredCertificates(view, routes)) {
       const issued = view.certificate(id)?.issued;
       if (issued === undefined) continue;
-      const fileId = getProxyFileId("certificate", id);
-      files.set(fileId, { kind: "proxyFile", id: fileId, content: `${issued.chain}\n${issued.key}` });
-      certificates.push({ host, fileId });
+      const file = getCertificateFile(id, issued);
+      files.set(file.id, file);
+      certificates.push({ host, fileId: file.id });
     }
     for (const reference of listRouteReferences(routes)) {
       const row = findReferencedSecretOrConfig(view, reference);
@@ -100,6 +101,19 @@ export class ProxyPart {
       }
     }
   }
+}
+
+const certificateFiles = new WeakMap<IssuedCertificate, ProxyFileItem>();
+
+/** Returns the same item while the certificate is unchanged, so that it is not encoded again when a task changes. */
+function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileItem {
+  const file = certificateFiles.get(issued) ?? {
+    kind: "proxyFile",
+    id: getProxyFileId("certificate", id),
+    content: `${issued.chain}\n${issued.key}`,
+  };
+  certificateFiles.set(issued, file);
+  return file;
 }
 
 function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "certificates"> {
