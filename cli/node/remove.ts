@@ -49,6 +49,6 @@ function formatDataWarning(node: string, volumes: readonly VolumeCopy[]): string
     .slice(0, 20)
     .map(({ Name, Services }) => `  ${Name}${Services.length === 0 ? "" : ` (used by ${Services.join(", ")})`}\n`);
   const moreVolumesLine = volumes.length > lines.length ? `  and ${volumes.length - lines.length} more\n` : "";
-  const hint = `to abandon the data and start with an empty volume, run "skein volume forget VOLUME --node ${volumes[0]?.Hostname ?? node}"`;
+  const hint = `if the host is permanently lost, "skein service ps SERVICE" shows how to continue without it`;
   return `Warning: the data of these volumes on ${node} is now unavailable:\n${lines.join("")}${moreVolumesLine}Tasks that need the data wait until that host joins again; ${hint}.\n`;
 }

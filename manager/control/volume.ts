@@ -3,77 +3,29 @@ import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
-import {
-  clearAbandonmentFields,
-  isAnonymousVolumeName,
-  maxVolumesPerNode,
-  mayHoldLocalData,
-  type ReportedVolume,
-  type Volume,
-  volumeId,
-} from "../../model/cluster/volume.ts";
+import { clearAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isSame } from "../../model/service/spec-equality.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
+import { getDecisionTime, isOutdatedCopy, recordReplacement } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached, listCopies } from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
+import { storeInventory } from "./volume-report.ts";
 
-/**
- * Stores the list of volumes that a node reported. Writes only the volumes that have changed, so that a repeated report
- * causes no Raft entry.
- */
 export function reportVolumes(
   draft: Draft,
-  command: Command & { kind: "reportVolumes" },
+  { nodeId, inventory }: Command & { kind: "reportVolumes" },
   { now }: Context,
 ): CommandResult {
-  const node = draft.node(command.nodeId);
-  if (node === undefined) return done;
-  const { volumes, ...summary } = command.inventory;
-  const { storeId, isPartial = false } = summary;
-  const report = { id: node.id, meta: draft.volumeReport(node.id)?.meta ?? newMeta(now), ...summary };
-  if (!isSame(report, draft.volumeReport(node.id))) draft.put("volumeReport", report);
-  const reportedNames = new Set(volumes.map(({ name }) => name));
-  for (const copy of draft.find("volume", "node", node.id)) {
-    if (reportedNames.has(copy.name) || copy.isChosen === true || copy.reservedBy !== undefined) continue;
-    // A volume that is missing from the report may still have its data. That is possible if the node now uses a
-    // different volume store, or if the report is incomplete.
-    const mayStillExist = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name);
-    if (!mayStillExist || (!mayHoldLocalData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
-  }
-  let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
-  for (const volume of volumes) {
-    const before = draft.volume(volumeId(node.id, volume.name));
-    if (before === undefined && --capacity < 0) continue;
-    const after = mergeReportedVolume(before, volume, { node, storeId, now });
-    if (!isSame(after, before)) draft.put("volume", after);
-  }
+  const node = draft.node(nodeId);
+  if (node !== undefined) storeInventory(draft, node, inventory, now);
   return done;
-}
-
-function belongsToOtherStore(copy: Volume, storeId: string): boolean {
-  return copy.storeId !== undefined && copy.storeId !== storeId;
-}
-
-function mergeReportedVolume(
-  before: Volume | undefined,
-  volume: ReportedVolume,
-  { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
-): Volume {
-  const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
-  if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
-  if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...locationFields };
-  // If the node reports an empty volume in a new volume store, keep the existing record, which refers to the data in
-  // the previous store.
-  const isEmpty = volume.content === "empty" || volume.content === "mounted";
-  return isEmpty && mayHoldLocalData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...locationFields };
 }
 
 /** Selects the copy of a volume on one node as the copy to use, and abandons the copies on all other nodes. */
@@ -95,10 +47,11 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
       service !== undefined && !satisfiesConstraints(getConstraints(getServingService(service).spec.TaskTemplate), node)
     );
   };
-  const otherCopies = copies.filter(
-    (copy) => copy !== nodeCopy && !findMountingTasks(draft, copy).some(isExcludedFromNode),
+  const otherCopies = findRivalCopies(copies, nodeCopy).filter(
+    (copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode),
   );
-  const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, now));
+  const decidedAt = getDecisionTime(copies, now);
+  const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
   const chosenCopy: Volume = existingCopy ?? {
@@ -107,8 +60,23 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     ...(storeId !== undefined && { storeId }),
   };
   const hasNoRunningTask = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  draft.put("volume", { ...clearAbandonmentFields(chosenCopy), ...(hasNoRunningTask && { isChosen: true }) });
+  const replacedCopies = otherCopies.filter(({ content }) => content === "data");
+  const current = recordReplacement(clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
+  draft.put("volume", { ...current, ...(hasNoRunningTask && { isChosen: true }) });
   return { id: chosenCopy.id, warnings };
+}
+
+/**
+ * Returns the copies that selecting `chosen` abandons. Normally these are all other copies. If the choice is between an
+ * outdated copy and its replacement, the remaining copies are kept, because they may belong to other replicas.
+ */
+function findRivalCopies(copies: readonly Volume[], chosen: Volume | undefined): readonly Volume[] {
+  const others = copies.filter((copy) => copy !== chosen);
+  if (chosen === undefined) return others;
+  const isReplacedBy = (old: Volume, current: Volume): boolean =>
+    isOutdatedCopy(old) && old.replacedBy === current.hostname;
+  const rivals = others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
+  return rivals.length > 0 ? rivals : others;
 }
 
 /** Abandons the copy of a volume on one node, so that no task waits for it. */
@@ -120,7 +88,7 @@ export function forgetVolume(
   const { name, nodeId } = command;
   const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
-  return { id: copy.id, warnings: abandonCopy(draft, copy, now) };
+  return { id: copy.id, warnings: abandonCopy(draft, { ...copy, decidedAt: getDecisionTime([copy], now) }, now) };
 }
 
 function requireCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {
@@ -147,7 +115,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
   const shouldDeleteRecord = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
   if (shouldDeleteRecord) draft.drop("volume", copy.id);
   else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
-  if (!mayHoldLocalData(copy) || copy.content === "empty") return [];
+  if (!mayHoldLocalData(copy) || copy.content === "empty" || copy.isDeleted === true) return [];
   return [
     `the data of volume ${name} on ${hostname} has been abandoned and no longer affects task placement; no files were deleted`,
   ];
@@ -166,12 +134,13 @@ export function rejectRemovalWithData(
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
   const findUsers = createUserLookup(draft);
   const neededCopies = listCopies(draft, now).filter(
-    (copy) => copy.nodeId === id && mayHoldLocalData(copy) && findUsers(copy).some(followsVolumes),
+    (copy) =>
+      copy.nodeId === id && mayHoldLocalData(copy) && copy.isDeleted !== true && findUsers(copy).some(followsVolumes),
   );
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);
   const cause = `it stores the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
-  const fix = `with --force, tasks that need the data stay pending until the host rejoins or you run "skein volume forget"`;
+  const fix = `with --force, tasks that need the data stay pending until the host rejoins or you restore the data`;
   throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }
 

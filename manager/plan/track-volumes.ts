@@ -2,12 +2,19 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { getAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import {
+  clearAbandonmentFields,
+  getAbandonmentFields,
+  mayHoldLocalData,
+  type Volume,
+  volumeId,
+} from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { getDecisionTime } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
 import {
   createUserLookup,
@@ -19,6 +26,7 @@ import {
   inferCopies,
   inferUnreportedCopies,
   isDetached,
+  isUsedByService,
 } from "../volume/copies.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
@@ -40,11 +48,22 @@ export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): vo
 
 function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void {
   if (change.table === "task" && change.row !== undefined) updateCopiesForTask(draft, change.row, now);
-  else if (change.table === "service" && change.row?.removedAt !== undefined)
-    storeInferredCopies(draft, [change.row], now);
+  else if (change.table === "service" && change.row !== undefined) updateCopiesForService(draft, change.row, now);
   else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
   else if (change.table === "volumeReport") updateCopiesForReport(draft, asId(change.id), now);
   else if (change.table === "node") updateCopiesForNode(draft, asId(change.id), now);
+}
+
+function updateCopiesForService(draft: Draft, service: Service, now: Instant): void {
+  if (service.removedAt !== undefined) storeInferredCopies(draft, [service], now);
+  const before = draft.before("service", service.id);
+  if (before === undefined || (before.spec === service.spec && before.removedAt === service.removedAt)) return;
+  // Drop the records that exist only for the sake of a service, so that a new deployment starts fresh.
+  for (const copy of draft.find("volume", "absent", "yes")) {
+    const isNeeded = copy.isDeleted === true ? isUsedByService(draft, copy) : service.removedAt === undefined;
+    if (!isNeeded && (copy.isDeleted === true || createUserLookup(draft)(copy).length === 0))
+      draft.drop("volume", copy.id);
+  }
 }
 
 /**
@@ -61,10 +80,11 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
-    if (copy === undefined || copy.supersededAt !== undefined || (copy.isChosen !== true && copy.isStale !== true))
-      continue;
+    if (copy === undefined || copy.supersededAt !== undefined) continue;
+    if (copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true) continue;
     const content = copy.content === "empty" ? "mounted" : copy.content;
-    draft.put("volume", { ...omit(copy, ["isChosen", "isStale"]), content });
+    const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now) };
+    draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), content, ...decision });
   }
 }
 
@@ -131,11 +151,19 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     const formerNodeIds = [previous.nodeId, ...(current.formerNodeIds ?? []), ...(previous.formerNodeIds ?? [])];
     draft.drop("volume", previous.id);
     draft.put("volume", {
-      ...current,
+      ...withLatestDecision(current, previous),
       formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
-      ...getAbandonmentFields(previous),
     });
   }
+}
+
+/** The new record has only the decision that the host had stored, which may be older or newer than the cluster's. */
+function withLatestDecision(current: Volume, previous: Volume): Volume {
+  const { decidedAt, replaces } = previous;
+  if ((current.decidedAt ?? 0) > (decidedAt ?? 0)) return current;
+  const decision = { ...(decidedAt !== undefined && { decidedAt }), ...(replaces !== undefined && { replaces }) };
+  const base = decidedAt === undefined ? current : clearAbandonmentFields(current);
+  return { ...base, ...decision, ...getAbandonmentFields(previous) };
 }
 
 const maxPreviousNodeIds = 8;
@@ -145,6 +173,7 @@ const maxPreviousNodeIds = 8;
  * compared, the records match only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
+  if (previous.isDeleted === true && current.content !== "data") return false;
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
 }
 
@@ -170,7 +199,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
 function bindTasksToVolumeStore(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;
-    const store = getVolumeStoreBinding(draft, task, nodeId);
-    if (store.volumeStoreId !== undefined) draft.put("task", { ...task, ...store });
+    const { volumeStoreId } = getVolumeStoreBinding(draft, task, nodeId);
+    if (volumeStoreId !== undefined) draft.put("task", { ...task, volumeStoreId });
   }
 }

@@ -12,6 +12,7 @@ import { getRequestedService, listActiveSpecs } from "../../model/release/hold.t
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
+import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import type { IndexKeyGetter } from "./table.ts";
@@ -77,6 +78,9 @@ export const indexes = {
     node: (volume) => volume.nodeId,
     host: (volume) => `${volume.hostname}/${volume.name}`,
     superseded: (volume) => (volume.supersededAt === undefined ? undefined : "yes"),
+    unmarked: (volume) => (getMissingMark(volume) === undefined ? undefined : "yes"),
+    /** Records of volumes that were deleted, or that a user has chosen and a task has yet to create. */
+    absent: ({ isDeleted, isChosen, content }) => (isDeleted || (isChosen && content === "empty") ? "yes" : undefined),
   },
   volumeReport: {},
   image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },

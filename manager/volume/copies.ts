@@ -3,12 +3,12 @@ import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getVolumeStoreId, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
+import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
@@ -85,24 +85,31 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
 }
 
 /**
- * Returns the availability of a volume copy. `removed`: its node is no longer in the swarm. `missing`: its node now has
- * a different volume store, for example after a disk replacement. `unreachable`: its node is not ready.
+ * Returns the availability of a volume copy. `removed`: its node is no longer in the swarm. `missing`: the volume was
+ * deleted, or its node now has a different volume store, for example after a disk replacement. `unreachable`: its node is not ready.
  */
 export function getAvailability(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
   if (node === undefined) return "removed";
+  if (copy.isDeleted === true) return "missing";
   const storeId = view.volumeReport(node.id)?.storeId;
   if (copy.storeId !== undefined && storeId !== undefined && copy.storeId !== storeId) return "missing";
   return node.status.state === "ready" ? "available" : "unreachable";
 }
 
 /**
- * Whether the copy is on a removed node or a replaced disk. Such a copy becomes available again only if the host
- * rejoins or the disk is restored.
+ * Whether the copy was deleted, or is on a removed node or a replaced disk. Such a copy becomes available again only if
+ * the host rejoins or the data is restored.
  */
 export function isDetached(view: View, copy: Volume): boolean {
   const availability = getAvailability(view, copy);
   return availability === "removed" || availability === "missing";
+}
+
+/** Whether the node supports volume reports, but the cluster state has no current report from it. */
+export function isReportAwaited(view: View, node: Node): boolean {
+  const [storeId, report] = [getVolumeStoreId(node), view.volumeReport(node.id)];
+  return storeId !== undefined && (report?.storeId !== storeId || report.isFromBackup === true);
 }
 
 /**
@@ -178,19 +185,50 @@ export function listCopies(view: View, now: Instant): readonly Volume[] {
   return [...view.volumes(), ...new Map(inferredCopies.map((copy) => [copy.id, copy])).values()];
 }
 
-/** Returns the hint shown for a task that is waiting for volume data that may never become available. */
-export function formatAbandonHint(names: readonly string[], hostname: string): string {
-  return `to abandon the data and start with an empty volume, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
+/**
+ * Whether an existing service has run a replica on this copy, or has been switched to it. A service that was created
+ * after the copy was deleted does not qualify, so removing a stack and its volumes gives a fresh start.
+ */
+export function isUsedByService(view: View, copy: Volume): boolean {
+  const nodeIds = [copy.nodeId, ...(copy.formerNodeIds ?? [])];
+  const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
+  return [...view.services()].some((service) => {
+    if (service.removedAt !== undefined) return false;
+    const configs = [getServingService(service), getRequestedService(service)].filter(followsVolumes);
+    if (configs.length === 0) return false;
+    const places = [
+      ...Object.entries(service.homes ?? {}).map(([slot, nodeId]) => ({ slot: Number(slot), nodeId })),
+      ...[...view.tasksOfService(service.id)].map(({ slot, movedTo, nodeId, status }) => ({
+        slot,
+        nodeId: movedTo ?? (status.runningAt === undefined ? undefined : nodeId),
+      })),
+    ];
+    return places.some(
+      ({ slot, nodeId }) =>
+        nodeId !== undefined &&
+        nodeIds.includes(nodeId) &&
+        configs.some((config) => getVolumeNames(getNextTask(config, slot), node).includes(copy.name)),
+    );
+  });
 }
 
 /**
- * Returns the `volumeStoreId` field for a task. This field ties the task to the volume store that its node currently
- * reports. Returns an empty object if the task's volumes do not affect placement.
+ * Returns the fields that tie a task to the volume store and the volumes that its node currently reports. Returns
+ * an empty object if the task's volumes do not affect placement.
  */
-export function getVolumeStoreBinding(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
+export function getVolumeStoreBinding(
+  view: View,
+  task: Task,
+  nodeId: NodeId,
+): Pick<Task, "volumeStoreId" | "expectedVolumes"> {
   const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
-  return report === undefined ? {} : { volumeStoreId: report.storeId };
+  if (report === undefined) return {};
+  const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
+    const copy = view.volume(volumeId(nodeId, name));
+    return { name, hasData: copy?.content === "data" && copy.isStale !== true, decidedAt: copy?.decidedAt ?? 0 };
+  });
+  return { volumeStoreId: report.storeId, expectedVolumes };
 }
 
 export function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {

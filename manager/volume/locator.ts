@@ -10,22 +10,25 @@ import {
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { isOutdatedCopy } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   expandVolumeName,
   findMountingTasks,
   followsVolumes,
-  formatAbandonHint,
   getAvailability,
   getNextTask,
   getTemplateNode,
   getVolumeNames,
   isDetached,
+  isReportAwaited,
 } from "./copies.ts";
+import { explainOutdatedCopies, formatLostDataHint, formatOtherCopyHint } from "./hints.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
@@ -63,7 +66,7 @@ export class VolumeLocator {
   readonly #spec: TaskSpec;
   readonly #slotCount: number;
   readonly #mountedVolumes = new Map<string, MountedVolume>();
-  #unreportedHosts: readonly string[] | undefined;
+  #unreportedNodes: readonly Node[] | undefined;
   /**
    * The copies that no slot has claimed yet, one per node, with the best copy first. This list is used when all
    * replicas mount the same volume name and each replica has its own node.
@@ -83,6 +86,9 @@ export class VolumeLocator {
   locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#getMountedVolume(source, slot));
     if (volumes.length === 0) return anyNodeLocation;
+    // After a state restore, any node may report that it has replaced the copy on the slot's last node.
+    const restoreWait = this.#awaitReports((node) => this.#view.volumeReport(node.id)?.isFromBackup === true);
+    if (restoreWait !== undefined) return restoreWait;
     const lastNodeLocation = lastNodeId === undefined ? undefined : this.#locateOnLastNode(volumes, slot, lastNodeId);
     if (lastNodeLocation !== undefined) return lastNodeLocation;
     const reportWait = this.#awaitReports();
@@ -133,16 +139,14 @@ export class VolumeLocator {
 
   /**
    * Waits for nodes that have not reported their volumes yet, because a node that has just joined may hold the data.
+   * The leader ends the wait for a node that stays silent (see `VolumeCollector`).
    */
-  #awaitReports(): VolumeLocation | undefined {
-    this.#unreportedHosts ??= [...this.#view.nodes()]
-      .filter((node) => {
-        const storeId = getVolumeStoreId(node);
-        if (storeId === undefined || node.status.state === "down" || node.spec.Availability === "drain") return false;
-        return this.#view.volumeReport(node.id)?.storeId !== storeId;
-      })
-      .map((node) => getHostname(node) || node.id);
-    return this.#unreportedHosts.length === 0 ? undefined : waitForReports(this.#unreportedHosts);
+  #awaitReports(isRelevant = (node: Node) => node.spec.Availability !== "drain"): VolumeLocation | undefined {
+    this.#unreportedNodes ??= [...this.#view.nodes()].filter(
+      (node) => node.status.state !== "down" && isReportAwaited(this.#view, node),
+    );
+    const hostnames = this.#unreportedNodes.filter(isRelevant).map((node) => getHostname(node) || node.id);
+    return hostnames.length === 0 ? undefined : waitForReports(hostnames);
   }
 
   /** Locates volumes that only this slot mounts. The task needs a node that has all of them. */
@@ -215,7 +219,7 @@ export class VolumeLocator {
     if (first === undefined || copies.some(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)))
       return anyNodeLocation;
     const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#formatHosts(copies)})`;
-    return { kind: "wait", reason: `${reason}; ${formatAbandonHint([first.name], "NODE")}` };
+    return { kind: "wait", reason: `${reason}; change the constraints to include these nodes` };
   }
 
   #findUnclaimedCopies(copies: readonly Volume[], slot: number): Volume[] {
@@ -241,6 +245,9 @@ export class VolumeLocator {
     const copy = detachedCopies[0] ?? copies[0];
     if (copy === undefined) return anyNodeLocation;
     if (detachedCopies.length === 0) {
+      const [outdated, ...more] = copies.filter(isOutdatedCopy);
+      if (outdated !== undefined)
+        return { kind: "wait", reason: explainOutdatedCopies(this.#view, [outdated, ...more]) };
       const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
       if (!isCurrent) return waitForReports([copy.hostname]);
@@ -249,10 +256,16 @@ export class VolumeLocator {
     const names = [...new Set(detachedCopies.map(({ name }) => name))];
     const hostname = copy.hostname || copy.nodeId;
     const cause =
-      getAvailability(this.#view, copy) === "removed"
-        ? `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`
-        : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
-    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${formatAbandonHint(names, hostname)}` };
+      copy.isDeleted === true
+        ? `was deleted on ${hostname}; create the volume there and restore its files`
+        : getAvailability(this.#view, copy) === "removed"
+          ? `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`
+          : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
+    const { Name: serviceName, Labels: labels } = this.#service.spec;
+    // With several replicas, the other copies belong to the other replicas.
+    const otherCopyHint = this.#slotCount <= 1 ? formatOtherCopyHint(this.#view, detachedCopies) : undefined;
+    const hint = otherCopyHint ?? formatLostDataHint(this.#view, { names, hostname, serviceName, labels });
+    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; ${hint}` };
   }
 
   /**

@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
+import type { VolumeMark } from "../volume/mark.ts";
 import type { Meta } from "./meta.ts";
 
 /**
@@ -33,7 +34,8 @@ export interface Volume extends ReportedVolume {
   readonly isChosen?: boolean;
   /**
    * Set if a volume move or a restore has replaced this copy of the volume, or if a move is still writing to it. In
-   * both cases, `isStale` is also set, and tasks that mount the volume are not placed on this node.
+   * both cases, tasks that mount the volume are not placed on this node. `isStale` is also set, with the exception
+   * that `isOutdatedCopy` describes.
    */
   readonly supersededAt?: Instant;
   /**
@@ -48,9 +50,17 @@ export interface Volume extends ReportedVolume {
    * is never deleted.
    */
   readonly fingerprint?: string;
+  /** True if the volume was deleted on its node while a service needed the data. */
+  readonly isDeleted?: boolean;
+  /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
+  readonly decidedAt?: Instant;
+  /** The hostname of the node whose copy took the place of this copy. */
+  readonly replacedBy?: string;
+  /** The store IDs of the copies whose place this copy took. A failed node cannot mark its own copy as superseded. */
+  readonly replaces?: readonly string[];
 }
 
-const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint"] as const;
+const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint", "replacedBy"] as const;
 
 /**
  * Clears the fields that mark a volume copy as abandoned. Tasks can then mount the copy, and it is not deleted
@@ -64,8 +74,10 @@ export function clearAbandonmentFields(copy: Volume): Volume {
  * Returns the fields that mark a volume copy as abandoned. `reservedBy` is left out, because a reservation is valid
  * only for the node ID that it was made for.
  */
-export function getAbandonmentFields({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
+export function getAbandonmentFields(copy: Volume): Partial<Volume> {
+  const { isStale, supersededAt, expiresAt, fingerprint, replacedBy } = copy;
   return {
+    ...(replacedBy !== undefined && { replacedBy }),
     ...(isStale === true && { isStale }),
     ...(supersededAt !== undefined && { supersededAt }),
     ...(expiresAt !== undefined && fingerprint !== undefined && { expiresAt, fingerprint }),
@@ -77,6 +89,7 @@ export interface ReportedVolume {
   readonly content: VolumeContent;
   /** The volume's stack label. */
   readonly stack?: string;
+  readonly mark?: VolumeMark;
 }
 
 /**
@@ -95,12 +108,16 @@ export interface VolumeInventory {
   readonly volumes: readonly ReportedVolume[];
   /** True if the list is incomplete because the engine has more than `maxVolumesPerNode` named volumes. */
   readonly isPartial?: boolean;
+  /** Set by the leader on an empty inventory that takes the place of a report that did not arrive in time. */
+  readonly isOverdue?: boolean;
 }
 
 /** Records that a node has reported its volumes. */
 export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
   readonly id: NodeId;
   readonly meta: Meta;
+  /** True if the cluster state was restored from a backup, and the node has not reported since then. */
+  readonly isFromBackup?: boolean;
 }
 
 /** Limits the number of reported volumes so that a node's first report fits in one Raft entry. */

@@ -1,12 +1,13 @@
 import { toPrintable } from "../../base/printable.ts";
 import { maxVolumesPerNode, type ReportedVolume, type VolumeInventory, type VolumeUsage } from "../cluster/volume.ts";
+import { maxReplacedStores, type VolumeMark } from "../volume/mark.ts";
 import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
 
 interface InventoryReply {
   readonly version: number;
-  readonly inventory: VolumeInventory;
+  readonly inventory: Omit<VolumeInventory, "isOverdue">;
 }
 
 /** Throws BAD_REQUEST. */
@@ -25,13 +26,23 @@ const name: Field<string> = {
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
 };
 
+const mark = objectSchema<VolumeMark>(
+  { at: count, isSuperseded: flag, replacedBy: name, replaces: list(name, maxReplacedStores) },
+  { defaults: { at: 0 } },
+);
+
+/** Throws BAD_REQUEST. */
+export function parseVolumeMark(json: unknown): VolumeMark {
+  return readDocument(mark, json);
+}
+
 const volume = objectSchema<ReportedVolume>(
-  { name, content: choice("data", "mounted", "empty", "remote"), stack: name },
+  { name, content: choice("data", "mounted", "empty", "remote"), stack: name, mark },
   { defaults: { name: "", content: "data" } },
 );
 
 const emptyInventory = { storeId: "", volumes: [] };
-const inventory = objectSchema<VolumeInventory>(
+const inventory = objectSchema<InventoryReply["inventory"]>(
   { storeId: name, volumes: list(volume, maxVolumesPerNode), isPartial: flag },
   { defaults: emptyInventory },
 );

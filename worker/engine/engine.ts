@@ -5,6 +5,7 @@ import type { EngineAttachment, EngineNetwork } from "../../model/network/contai
 import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
+import type { VolumeMark } from "../../model/volume/mark.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 
@@ -253,4 +254,8 @@ export interface VolumeStore {
   watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]>;
   /** Returns the size of the volume's files, or undefined if they are not stored locally or the signal aborts first. */
   measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
+  /** Returns undefined if the volume does not exist. */
+  find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined>;
+  /** Stores the mark durably. The mark is deleted with the volume, and is not visible to containers. */
+  writeMark(name: string, mark: VolumeMark): Promise<void>;
 }

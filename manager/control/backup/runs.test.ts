@@ -170,14 +170,17 @@ describe("a service whose first replica was removed by scaling down", () => {
   /** Creates a service that has only slot 2. Slot 1 is removed by scaling down while its node is down. */
   function withSecondSlot(): Simulation {
     const simulation = new Simulation().deploy(
-      daily,
-      "skein.backup.keep=1l",
+      "label=skein.backup.to",
+      "skein.volume-affinity=off",
       "replicas=2",
       "volume=d{{.Task.Slot}}:/d",
     );
     const nodeId = [...simulation.state.tasks()].find(({ slot }) => slot === 1)?.nodeId ?? "";
     simulation.setStatus(nodeId, "down");
     simulation.wait(minuteMs).update("replicas=1");
+    simulation
+      .wait(minuteMs)
+      .update("skein.volume-affinity=on", "skein.backup.to=offsite", daily, "skein.backup.keep=1l");
     simulation.setStatus(nodeId, "ready");
     expect([...simulation.wait(minuteMs).state.tasks()].filter(isRunning).map(({ slot }) => slot)).toEqual([2]);
     return simulation;
@@ -301,7 +304,8 @@ describe("restores", () => {
     const listErrors = () => [...simulation.state.tasks()].map(({ status }) => status.error ?? "").join("");
     simulation.setStatus("w1", "down");
     const id = simulation.wait(minuteMs).restore("recoverService", "w2");
-    expect(listErrors()).toMatch(/skein service recover db --from-backup.*skein volume forget/);
+    expect(listErrors()).toMatch(/skein service recover db --from-backup/);
+    expect(listErrors()).not.toContain("volume forget");
     simulation.stepUntil(id, "install");
     simulation.stepUntil(id, undefined);
     expect(listErrors()).toBe("");
@@ -351,7 +355,12 @@ test("lets a restored cluster recover a volume from a newer backup while schedul
   const original = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   const drill = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   drill.stepUntil(drill.backUp(), "store");
-  drill.target.snapshots = original.wait(3 * dayMs).target.snapshots.map((each) => ({ ...each, id: `ff${each.id}` }));
+  drill.target.snapshots = original.wait(3 * dayMs).target.snapshots.map((each) => ({
+    ...each,
+    id: `ff${each.id}`,
+    // Both simulations generate the same sequence of IDs.
+    tags: each.tags.map((tag) => tag.replace(/^backup=/, "backup=old")),
+  }));
   drill.leader.now = original.leader.now;
   const manager = { raftId: 9, address: "m9" };
   drill.run({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });

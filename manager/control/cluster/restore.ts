@@ -29,6 +29,9 @@ export function adoptBackup(
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
   dropUnfinishedRuns(draft, context.now);
   failUnfinishedReleases(draft);
+  // Volumes may have been moved, recovered or deleted since the backup, so placement waits for new reports.
+  for (const report of backupNodes.flatMap(({ id }) => draft.volumeReport(id) ?? []))
+    draft.put("volumeReport", { ...report, isFromBackup: true });
   if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || usesTagFollowing(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };

@@ -6,6 +6,7 @@ import { clearAbandonmentFields, type Volume, volumeId } from "../../../model/cl
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
+import { getDecisionTime, recordReplacement } from "../../../model/volume/mark.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findMountingTasks, listCopies } from "../../volume/copies.ts";
 import { requireRow } from "../check.ts";
@@ -36,16 +37,24 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
     findMountingTasks(draft, copy).some(
       (task) => isDesiredAlive(task) && (task.serviceId !== serviceId || task.slot !== slot),
     );
-  for (const copy of listCopies(draft, now)) {
-    if (!names.includes(copy.name) || copy.nodeId === to || copy.content === "remote") continue;
-    if (from === undefined ? isUsedByOthers(copy) : copy.nodeId !== from) continue;
-    draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true, supersededAt: copy.supersededAt ?? now });
+  const copies = listCopies(draft, now).filter(({ name }) => names.includes(name));
+  const decidedAt = getDecisionTime(copies, now);
+  const replacedCopies = copies
+    .filter(({ nodeId, content }) => nodeId !== to && content !== "remote")
+    .filter((copy) => (from === undefined ? !isUsedByOthers(copy) : copy.nodeId === from));
+  for (const copy of replacedCopies) {
+    const decision = { supersededAt: copy.supersededAt ?? now, decidedAt, replacedBy: getHostname(node) };
+    if (copy.isDeleted === true) draft.drop("volume", copy.id);
+    else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true, ...decision });
   }
   for (const name of names) {
     const stored = draft.volume(volumeId(to, name));
-    const copy = { ...(stored && clearAbandonmentFields(stored)), ...createCopy(draft, node, name, now) };
-    // `isChosen` keeps this record from being deleted until a task has used the copy. A node report from before the
-    // switch does not list the volume, and would otherwise cause the record to be deleted.
+    const copy = recordReplacement(
+      { ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted"])), ...createCopy(draft, node, name, now) },
+      replacedCopies.filter((replaced) => replaced.name === name),
+      decidedAt,
+    );
+    // `isChosen` keeps the slot on this copy until a task has used it. The node may still report the volume as empty.
     draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
   }
   for (const task of draft.tasksOfService(serviceId))

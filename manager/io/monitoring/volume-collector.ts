@@ -3,6 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
+import { volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
 import type { NodeClient } from "../../api/backend.ts";
 
@@ -24,11 +25,17 @@ interface CollectorOptions {
  */
 const pollDelayMs = 100;
 const retryMs = 2_000;
+/** How long the first placement of services with volumes waits for the report of a connected node. */
+export const reportTimeoutMs = 60_000;
 
 /** Long-polls every connected node for its list of volumes, and stores each reply in the cluster state. */
 export class VolumeCollector {
   readonly #port: CollectorPort;
   readonly #polledClients = new WeakSet<NodeClient>();
+  /** The volume store that each node has last reported to this leader. */
+  readonly #reportedStores = new Map<NodeId, string>();
+  /** The nodes whose report is awaited. Aborting the controller ends the wait. */
+  readonly #deadlines = new Map<NodeId, AbortController>();
   readonly #options: CollectorOptions;
 
   constructor(port: CollectorPort, options: CollectorOptions) {
@@ -40,11 +47,33 @@ export class VolumeCollector {
    * Called when a status report from a node is committed. The first report of a session starts the poll for that
    * session.
    */
-  onObservation({ nodeId }: Observation): void {
+  onObservation(observation: Observation): void {
+    const { nodeId } = observation;
+    const storeId = observation.kind === "nodeStatus" && observation.description?.engineLabels?.[volumeStoreLabel];
+    if (storeId && storeId !== this.#reportedStores.get(nodeId) && !this.#deadlines.has(nodeId))
+      void this.#awaitReport(nodeId, storeId);
     const client = this.#port.queryClientOf(nodeId);
     if (client?.supports("volumes") !== true || this.#polledClients.has(client)) return;
     this.#polledClients.add(client);
     void this.#poll(nodeId, client);
+  }
+
+  /** Lets placement continue without the node's report if the report does not arrive in time. Never rejects. */
+  async #awaitReport(nodeId: NodeId, storeId: string): Promise<void> {
+    const reported = new AbortController();
+    const signal = AbortSignal.any([this.#options.signal, reported.signal]);
+    this.#deadlines.set(nodeId, reported);
+    try {
+      await wait(reportTimeoutMs, signal);
+      this.#options.log("a node has not reported its volumes; placing tasks without its report", { nodeId });
+      const inventory = { storeId, volumes: [], isOverdue: true };
+      await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
+    } catch (error) {
+      if (!signal.aborted)
+        this.#options.log("failed to end the wait for a volume report", { nodeId, reason: getErrorMessage(error) });
+    } finally {
+      this.#deadlines.delete(nodeId);
+    }
   }
 
   /** Runs until the session ends. Never rejects. */
@@ -60,6 +89,8 @@ export class VolumeCollector {
         const { version, inventory } = parseInventoryReply(await client.sendQuery("volumes", known, signal));
         await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
         known = version;
+        this.#reportedStores.set(nodeId, inventory.storeId);
+        this.#deadlines.get(nodeId)?.abort();
       } catch (error) {
         const reason = getErrorMessage(error);
         if (isOpen() && reason !== lastLoggedError)

@@ -1,9 +1,12 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getMissingMark, type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
@@ -28,8 +31,8 @@ const retryMs = 30_000;
 const maxSleepMs = 3_600_000;
 
 /**
- * Runs the active volume moves, and starts moves for drained nodes. Also deletes expired volume copies and the data of
- * failed moves. All work is derived from the cluster state. No timer runs while there is nothing to wait for.
+ * Runs the active volume moves, and starts moves for drained nodes. Also marks replaced copies on their nodes, and
+ * deletes expired volume copies and the data of failed moves. All work is derived from the cluster state. No timer runs while there is nothing to wait for.
  */
 export class MoveLoop {
   readonly #port: MovePort;
@@ -59,10 +62,14 @@ export class MoveLoop {
 
   #isRelevant({ table, row }: Change): boolean {
     if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
-    if (table === "volume" && row?.supersededAt !== undefined) return true;
+    if (table === "volume" && (row?.supersededAt !== undefined || row?.decidedAt !== undefined)) return true;
     if (table !== "node" && table !== "volume") return false;
     const view = this.#port.view();
-    return view.has("service", "trait", "movable") || view.has("volume", "superseded", "yes");
+    return (
+      view.has("service", "trait", "movable") ||
+      view.has("volume", "superseded", "yes") ||
+      view.has("volume", "unmarked", "yes")
+    );
   }
 
   #schedule(): void {
@@ -96,6 +103,7 @@ export class MoveLoop {
       for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, movingServices, now));
     for (const copy of view().find("volume", "superseded", "yes"))
       runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
+    for (const copy of view().find("volume", "unmarked", "yes")) runGuarded(copy.id, () => this.#mark(copy, now));
     const wakeAt = getMinimum(wakeTimes);
     if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
   }
@@ -141,6 +149,19 @@ export class MoveLoop {
       const outcome = parseRemovalOutcome(await runOperation(this.#port, nodeId, operation, this.#port.signal));
       await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
       this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
+    });
+  }
+
+  /** Stores the latest decision about the copy on its node. The node's next volume report confirms the mark. */
+  #mark(copy: Volume, now: Instant): Instant {
+    const { view, queryClientOf, signal } = this.#port;
+    const [mark, client] = [getMissingMark(copy), queryClientOf(copy.nodeId)];
+    if (mark === undefined || getAvailability(view(), copy) !== "available") return never;
+    if (client?.supports(volumeMarkTopic) !== true) return now + (client === undefined ? recheckMs : retryMs);
+    return this.#startJob(`mark/${copy.id}/${mark.at}`, async () => {
+      const request: MarkRequest = { name: copy.name, mark };
+      await withTimeout(retryMs, signal, (timeout) => client.sendQuery(volumeMarkTopic, request, timeout));
+      await wait(recheckMs, signal); // Gives the report time to arrive before the mark is sent again.
     });
   }
 

@@ -289,7 +289,7 @@ class GroupPlacer {
                 task,
                 task.homeId === undefined
                   ? explanation
-                  : { ...explanation, text: explainVolumeWait(task, host, explanation.text) },
+                  : { ...explanation, text: explainVolumeWait(this.#draft, task, host, explanation.text) },
               );
         if (!writeWithinBudget(this.#draft, this.#cycle, task, next, first)) return false;
       }

@@ -32,5 +32,5 @@ export function excludeCopies(group: Group, copies: readonly Volume[]): Group {
 
 export function describeSupersededCopy({ name, hostname, reservedBy }: Volume): string {
   if (reservedBy !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
-  return `volume ${name} on ${hostname} is an old copy: run "docker volume rm ${name}" on that node, or select this copy with "skein volume use"`;
+  return `volume ${name} on ${hostname} is an old copy: select this copy with "skein volume use ${name} --node ${hostname}", or, if its data is not needed, run "docker volume rm ${name}" on that node`;
 }

@@ -1,6 +1,5 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { backupLabel } from "../../../model/backup/policy.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -13,11 +12,11 @@ import type { Draft } from "../../store/draft.ts";
 import {
   findLatestVolumeNode,
   followsVolumes,
-  formatAbandonHint,
   getTemplateNode,
   getVolumeNames,
   getVolumeNode,
 } from "../../volume/copies.ts";
+import { formatLostDataHint } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -145,15 +144,26 @@ export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
 }
 
 /** Builds the user-facing reason why a task is waiting for its volume's node. */
-export function explainVolumeWait(task: Task, { node }: Host, reason: string): string {
+export function explainVolumeWait(view: View, task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilitySuffixes[spec.Availability] : `, which is ${status.state}`;
-  const names = getVolumeNames(task, getTemplateNode(node.id, node));
-  const canRecover = status.state === "down" && backupLabel.to in task.serviceLabels;
-  const recoveryHint = canRecover
-    ? `to restore a backup, run "skein service recover ${task.serviceName} --from-backup"; `
-    : "";
-  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${recoveryHint}${formatAbandonHint(names, getHostname(node) || node.id)}`;
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${formatVolumeWaitFix(view, task, node)}`;
+}
+
+function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
+  const { serviceName, serviceLabels: labels, slot } = task;
+  const hostname = getHostname(node) || node.id;
+  if (node.status.state === "down") {
+    const names = getVolumeNames(task, getTemplateNode(node.id, node));
+    return `bring ${hostname} back online; ${formatLostDataHint(view, { names, hostname, serviceName, labels })}`;
+  }
+  if (node.status.state !== "ready") return `the task starts when ${hostname} is ready`;
+  const fix =
+    node.spec.Availability === "active"
+      ? `make ${hostname} eligible for the task`
+      : `run "skein node update --availability active ${hostname}"`;
+  if (task.jobIteration !== undefined || task.release !== undefined) return fix;
+  return `${fix}, or move the data with "skein service move ${serviceName} --slot ${slot} --to NODE"`;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -31,7 +32,7 @@ export function reconcileReplicated(
   );
   const remaining = replicas - cleanSlots.count;
   const slotsToKeep =
-    filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots).slice(0, remaining);
+    filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots, service).slice(0, remaining);
   const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
   const usedSlotNumbers = new Set(kept.map(({ number }) => number));
   const vacantSlots = chooseVacantSlots(
@@ -131,8 +132,12 @@ function hasExitedPermanently(slot: Slot, service: ConfiguredService): boolean {
  * Sorts slots for scaling down. The slots to keep come first. The first task of every node comes before the second task
  * of any node, and so on. The nodes with the most tasks therefore lose tasks first. Ties are broken in favor of running
  * tasks, and then in favor of lower slot numbers.
+ *
+ * A service with local volumes keeps its lowest slots, even if they are not running. The slots that were added last
+ * started with empty volumes, and must not take the place of a slot that is waiting for its data.
  */
-function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
+function sortByKeepPriority(slots: readonly Slot[], service: ReconcileContext["service"]): readonly Slot[] {
+  if (keepsVolumes(service.spec)) return slots.toSorted((left, right) => left.number - right.number);
   const copies = new Map<NodeId, number>();
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,

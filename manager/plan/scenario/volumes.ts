@@ -14,12 +14,18 @@ export function storeStatus(world: TestLeader, name: string, host: { storeId: st
   return { kind: "nodeStatus", nodeId, state: "ready", message: "", description };
 }
 
-/** Reports exactly these volumes for the node, for example `data` or `logs:empty`. */
+/** The time of all reported marks. It is before the start of a scenario, so that the scenario's decisions are later. */
+const markTime = 1;
+
+/** Reports exactly these volumes for the node, for example `data`, `logs:empty` or `data:data:by=w2`. */
 export function volumeReport(world: TestLeader, name: string, args: readonly string[]): Command {
   const nodeId = asId<"node">(name);
   const volumes = args.map((arg) => {
-    const [volume = "", content = "data"] = arg.split(":");
-    return { name: volume, content: content as VolumeContent }; // The cast trusts the value in the scenario file.
+    const [volume = "", content = "data", mark] = arg.split(":");
+    const [relation, other = ""] = mark?.split("=") ?? [];
+    const decision = relation === "by" ? { isSuperseded: true, replacedBy: other } : { replaces: [other] };
+    // The cast trusts the value in the scenario file.
+    return { name: volume, content: content as VolumeContent, ...(mark && { mark: { at: markTime, ...decision } }) };
   });
   const storeId = getVolumeStoreId(world.state.node(nodeId)) ?? name;
   return { kind: "reportVolumes", nodeId, inventory: { storeId, volumes } };

@@ -62,7 +62,8 @@ export class VolumeCluster {
     const created = await this.request("POST", "/services/create", {
       Name: name,
       Labels,
-      TaskTemplate: { ContainerSpec },
+      TaskTemplate: { ContainerSpec, RestartPolicy: { Delay: 100_000_000 } },
+      UpdateConfig: { Monitor: 200_000_000 },
     });
     expect(created.status, JSON.stringify(created.body)).toBe(201);
     await this.untilRunningOn(name, "w1");

@@ -136,7 +136,7 @@ test("recovers a service on a manager while the service's node is partitioned, a
   await waitForNodes((nodes) => nodes.some(({ Status }) => Status.State === "down"));
   const output = await skein("service", "recover", "--from-backup", "--yes", "--node", "m2", "shop_db");
   expect(output).toMatch(/its data is .* old/);
-  expect(output).not.toContain("to abandon the data");
+  expect(output).not.toContain("if the data is permanently lost");
   expect(Number(await query("m2", "select count(*) from t"))).toBeGreaterThanOrEqual(rows);
   await lab.heal("w1");
   await waitForNodes(areReady);

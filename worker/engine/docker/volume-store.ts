@@ -1,11 +1,14 @@
 import { createHash } from "node:crypto";
-import { lstat, opendir, stat } from "node:fs/promises";
-import { join } from "node:path";
-import { EngineError } from "../../../base/docker/error.ts";
+import { lstat, opendir, readFile, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import { replaceFile } from "../../../base/io/replace-file.ts";
 import { isAnonymousVolumeName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import { parseVolumeMark } from "../../../model/parse/volume-message.ts";
+import type { VolumeMark } from "../../../model/volume/mark.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
 import { parseJsonLines } from "./json-lines.ts";
@@ -34,6 +37,9 @@ export class DockerVolumeStore implements VolumeStore {
   readonly #id: () => Promise<string>;
   /** The directory of each local volume, from the most recent volume listing. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
+  readonly #watchers = new Set<VolumeEvents>();
+  /** Serializes the writes of marks. */
+  #lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
     this.#http = http;
@@ -54,6 +60,8 @@ export class DockerVolumeStore implements VolumeStore {
     let listedAt = Number.NEGATIVE_INFINITY;
     let emptyVolumes = new Set<ListedVolume>();
     let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
+    const marks = new Map<string, VolumeMark | undefined>();
+    this.#watchers.add(changes);
     try {
       while (!signal.aborted) {
         const changed = changes.take();
@@ -68,13 +76,20 @@ export class DockerVolumeStore implements VolumeStore {
             listedVolumes.filter(({ Name }) => isDue || !volumesWithFiles.has(Name) || changed.volumes.has(Name)),
           );
           if (isDue) listedAt = performance.now();
+          for (const name of isDue ? [...marks.keys()] : changed.volumes) marks.delete(name);
+          for (const volume of listedVolumes)
+            if (!marks.has(volume.Name)) marks.set(volume.Name, await readMark(volume));
         }
         for (const volume of emptyVolumes)
           if (!(await isEmpty(getVolumeDirectory(volume)))) emptyVolumes.delete(volume);
         if (emptyVolumes.size > 0) mountedVolumeNames ??= await this.#listMountedVolumes();
         yield listedVolumes.map((volume) => {
           const contentIfEmpty = mountedVolumeNames?.has(volume.Name) === true ? "mounted" : "empty";
-          return convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data");
+          const mark = marks.get(volume.Name);
+          return {
+            ...convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data"),
+            ...(mark && { mark }),
+          };
         });
         const isWatchingFiles = emptyVolumes.size > 0;
         // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
@@ -82,8 +97,32 @@ export class DockerVolumeStore implements VolumeStore {
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
     } finally {
+      this.#watchers.delete(changes);
       stream.destroy();
     }
+  }
+
+  async find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined> {
+    try {
+      const mark = await readMark(await this.#inspect(name));
+      return { ...(mark && { mark }) };
+    } catch (error) {
+      if (isEngineError(error, "absent")) return undefined;
+      throw error;
+    }
+  }
+
+  async writeMark(name: string, mark: VolumeMark): Promise<void> {
+    const path = getMarkPath(await this.#inspect(name));
+    if (path === undefined) throw new EngineError("refused", `volume ${name} is not a volume of the local driver`);
+    const write = this.#lastWrite.then(() => replaceFile(path, JSON.stringify(mark)));
+    this.#lastWrite = write.catch(() => undefined); // The caller receives the error.
+    await write;
+    for (const watcher of this.#watchers) watcher.addVolume(name);
+  }
+
+  async #inspect(name: string): Promise<ListedVolume> {
+    return (await this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` })) as ListedVolume;
   }
 
   async measure(name: string, signal: AbortSignal): Promise<number | undefined> {
@@ -136,6 +175,12 @@ class VolumeEvents {
     this.#volumes = new Set();
     this.#hasContainerEvents = false;
     return changed;
+  }
+
+  /** Records a change to a volume for which the engine sends no event. */
+  addVolume(name: string): void {
+    this.#volumes.add(name);
+    this.#onEvent();
   }
 
   /**
@@ -198,6 +243,21 @@ function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): stri
   if (!isLocalVolume(Driver, Options ?? {})) return undefined;
   if (device === "") return Mountpoint;
   return o.split(",").some((option) => option === "bind" || option === "rbind") ? device : undefined;
+}
+
+/** The mark is stored next to `_data`, in the directory that the engine deletes when the volume is removed. */
+function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
+  return Driver === "local" && basename(Mountpoint) === "_data" ? join(dirname(Mountpoint), "skein.json") : undefined;
+}
+
+/** A damaged mark is treated as missing, so that the leader writes the mark again. */
+async function readMark(volume: ListedVolume): Promise<VolumeMark | undefined> {
+  const path = getMarkPath(volume);
+  try {
+    return path === undefined ? undefined : parseVolumeMark(JSON.parse(await readFile(path, "utf8")));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns true if the directory is empty or missing. An unreadable directory is assumed to contain data. */

@@ -1,18 +1,21 @@
 import { randomUUID } from "node:crypto";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { ReportedVolume, VolumeContent } from "../../../model/cluster/volume.ts";
+import type { VolumeMark } from "../../../model/volume/mark.ts";
 import type { VolumeStore } from "../engine.ts";
 
 /** An in-memory volume store for tests. */
 export class MemoryVolumeStore implements VolumeStore {
   readonly #id = randomUUID();
   readonly #contents = new Map<string, VolumeContent>();
+  readonly #marks = new Map<string, VolumeMark>();
   #changed = Promise.withResolvers<void>();
 
   /** Creates or updates a volume, or removes it if `content` is undefined. */
   set(name: string, content: VolumeContent | undefined): void {
     if (content === undefined) this.#contents.delete(name);
     else this.#contents.set(name, content);
+    if (content === undefined) this.#marks.delete(name);
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }
@@ -24,9 +27,22 @@ export class MemoryVolumeStore implements VolumeStore {
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
     for (;;) {
       const { promise } = this.#changed;
-      yield [...this.#contents].map(([name, content]) => ({ name, content }));
+      yield [...this.#contents].map(([name, content]) => {
+        const mark = this.#marks.get(name);
+        return { name, content, ...(mark && { mark }) };
+      });
       await abortable(promise, signal);
     }
+  }
+
+  async find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined> {
+    const mark = this.#marks.get(name);
+    return this.#contents.has(name) ? { ...(mark && { mark }) } : undefined;
+  }
+
+  async writeMark(name: string, mark: VolumeMark): Promise<void> {
+    this.#marks.set(name, mark);
+    this.set(name, this.#contents.get(name));
   }
 
   /** Reports a fixed size of 1,024 bytes for any volume that contains data. */

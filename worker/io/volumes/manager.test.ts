@@ -144,3 +144,19 @@ test("rejects a task whose volume is used by a leftover container", async () => 
   harness.leader.change([mounting("t2", undefined, { volumeStoreId })]);
   await harness.untilState("t2", "rejected");
 });
+
+test("rejects a task whose volume was deleted or superseded before the leader received the report", async () => {
+  const volumeStoreId = await engine.volumeStore.id();
+  const expecting = (id: string, decidedAt: number): TaskItem =>
+    mounting(id, undefined, { volumeStoreId, expectedVolumes: [{ name: "data", hasData: true, decidedAt }] });
+  harness.leader.assign(expecting("t1", 0));
+  await harness.untilState("t1", "rejected");
+  expect(await engine.volume("data")).toBeUndefined();
+  await engine.createVolume("data", {});
+  await engine.volumeStore.writeMark("data", { at: 5, isSuperseded: true });
+  harness.leader.change([expecting("t2", 4)]);
+  await harness.untilState("t2", "rejected");
+  expect(harness.leader.lastOf("t2")?.error).toContain("is an old copy");
+  harness.leader.change([expecting("t3", 6)]);
+  await harness.untilState("t3", "running");
+});

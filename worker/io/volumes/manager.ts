@@ -79,6 +79,19 @@ export class VolumeManager {
         `the Docker data directory on node ${hostname} differs from the directory that contains the task's volume data`,
       );
     }
+    // The leader may have placed the task before it received this node's latest volume report.
+    for (const { name, hasData, decidedAt } of task.expectedVolumes ?? []) {
+      const hasOptions = plan.spec.ContainerSpec.Mounts?.some(
+        ({ Source, VolumeOptions }) =>
+          Source === name && VolumeOptions?.DriverConfig?.Options?.["device"] !== undefined,
+      );
+      const found = await this.#engine.volumeStore.find(name);
+      // A volume that only points to a device is recreated when its options change.
+      if (hasData && hasOptions !== true && found === undefined)
+        throw createPreconditionError(`volume ${name} was deleted on node ${hostname}`);
+      if (found?.mark?.isSuperseded === true && found.mark.at > decidedAt)
+        throw createPreconditionError(`volume ${name} on node ${hostname} is an old copy`);
+    }
     // If a host lost its state and rejoined the swarm, containers that it started under its previous node ID may still
     // be running.
     const isFromPreviousNodeId = ({ state, labels }: VolumeUser): boolean =>

@@ -8,6 +8,7 @@ import {
   type VolumeInventory,
   type VolumeUsage,
 } from "../../../model/cluster/volume.ts";
+import { type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
@@ -31,6 +32,10 @@ export class VolumeReporter {
   readonly topics: Topics = {
     volumes: (version) => this.#poll(version),
     "volume-usage": (request) => this.#measure(request as UsageRequest), // The cast is safe because the leader serialized the same type.
+    [volumeMarkTopic]: (request) => {
+      const { name, mark } = request as MarkRequest; // The cast is safe because the leader serialized the same type.
+      return this.#options.engine.volumeStore.writeMark(name, mark);
+    },
   };
   readonly #options: VolumeReporterOptions;
   /**

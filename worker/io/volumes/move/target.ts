@@ -115,6 +115,7 @@ export class MoveTarget {
     // mistake a completed move for a failed move after the cluster state is restored from a backup.
     const { directory, users } = await requireLocalVolume(this.#engine, name);
     const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
+    if ((await this.#engine.volumeStore.find(name))?.mark !== undefined) return "modified";
     if (users.length > 0 || (await runInVolume(directory, findModifiedCommand, signal)) !== "") return "modified";
     await this.#engine.removeVolume(name);
     return "absent";

@@ -1,0 +1,65 @@
+import { backupLabel } from "../../model/backup/policy.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { mayHoldLocalData, type Volume } from "../../model/cluster/volume.ts";
+import { isOutdatedCopy } from "../../model/volume/mark.ts";
+import { getAvailability } from "./copies.ts";
+
+/* The advice for a task that waits for its volume data. Fixes that keep data come first. */
+
+interface LostData {
+  readonly names: readonly string[];
+  readonly hostname: string;
+  readonly serviceName: string;
+  readonly labels: Labels;
+}
+
+/**
+ * Returns the ways to continue without a node's data. Starting with an empty volume is offered only if there is neither
+ * a backup nor an old copy.
+ */
+export function formatLostDataHint(view: View, { names, hostname, serviceName, labels }: LostData): string {
+  const volumes = names.join(" ");
+  const oldCopy = [...view.volumesNamed(names[0] ?? "")].find(
+    (copy) => copy.replacedBy === hostname && copy.content === "data" && getAvailability(view, copy) === "available",
+  );
+  const fixes = [
+    ...(backupLabel.to in labels ? [`restore a backup with "skein service recover ${serviceName} --from-backup"`] : []),
+    ...(oldCopy === undefined
+      ? []
+      : [
+          `return to the older data on ${oldCopy.hostname} with "skein volume use ${volumes} --node ${oldCopy.hostname}"`,
+        ]),
+  ];
+  const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
+  return `if the data is permanently lost, ${fixes.join(", or ") || lastResort}`;
+}
+
+/** Returns the command that selects another node's copy of the volumes, if exactly one other node has data. */
+export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string | undefined {
+  const [other, more] = [...view.volumesNamed(lost[0]?.name ?? "")].filter(
+    (copy) => copy.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available",
+  );
+  if (other === undefined || more !== undefined) return undefined;
+  return `to use the data on ${other.hostname}, run "${formatUseCommand(lost, other.hostname)}"`;
+}
+
+/** Explains the wait for copies on one node that were replaced after the cluster state was backed up. */
+export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
+  const [{ name, hostname, replacedBy }] = copies;
+  const subject = `volume ${copies.map((copy) => copy.name).join(", ")} on ${hostname}`;
+  const cause = replacedBy === undefined ? "was abandoned" : `was replaced by the copy on ${replacedBy}`;
+  const successor = [...view.volumesNamed(name)].find(
+    (copy) => copy.hostname === replacedBy && !isOutdatedCopy(copy) && copy.isDeleted !== true,
+  );
+  const isKnown = successor !== undefined && view.node(successor.nodeId) !== undefined;
+  const fix =
+    replacedBy === undefined || isKnown
+      ? `to use the current data, run "${formatUseCommand(copies, replacedBy ?? "NODE")}"`
+      : `connect ${replacedBy} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, hostname)}"`;
+  return `${subject} is outdated: it ${cause} after the cluster state was backed up; ${fix}`;
+}
+
+function formatUseCommand(copies: readonly Volume[], hostname: string): string {
+  return `skein volume use ${[...new Set(copies.map(({ name }) => name))].join(" ")} --node ${hostname}`;
+}

@@ -1,0 +1,65 @@
+import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
+import type { Volume } from "../cluster/volume.ts";
+import { isSame } from "../service/spec-equality.ts";
+
+/**
+ * The latest decision about a copy of a volume, as stored on the copy's node. The cluster state has the same
+ * information, but loses it when it is restored from an older backup.
+ */
+export interface VolumeMark {
+  /** See `Volume.decidedAt`. */
+  readonly at: Instant;
+  readonly isSuperseded?: boolean;
+  readonly replacedBy?: string;
+  readonly replaces?: readonly string[];
+}
+
+/** The query topic that stores a mark on a node. The request is a `MarkRequest`. */
+export const volumeMarkTopic = "volume-mark";
+
+export interface MarkRequest {
+  readonly name: string;
+  readonly mark: VolumeMark;
+}
+
+export const maxReplacedStores = 8;
+
+/** Returns the mark that the copy's node should store but has not reported yet. */
+export function getMissingMark(copy: Volume): VolumeMark | undefined {
+  const { decidedAt = copy.supersededAt, isStale, supersededAt, replacedBy, replaces, content } = copy;
+  if (decidedAt === undefined || copy.reservedBy !== undefined || copy.isDeleted === true) return undefined;
+  const isSuperseded = isStale === true || supersededAt !== undefined;
+  if (content !== "data" && (content !== "mounted" || isSuperseded)) return undefined;
+  const mark: VolumeMark = isSuperseded
+    ? { at: decidedAt, isSuperseded, ...(replacedBy && { replacedBy }) }
+    : { at: decidedAt, ...(replaces !== undefined && replaces.length > 0 && { replaces }) };
+  return isSame(mark, copy.mark) ? undefined : mark;
+}
+
+/** Returns the time for a decision about these copies. It is later than earlier decisions, even after a clock jump. */
+export function getDecisionTime(copies: readonly Volume[], now: Instant): Instant {
+  return copies.reduce((time, { decidedAt = 0 }) => Math.max(time, decidedAt + 1), now);
+}
+
+/** Records that the copy takes the place of the `replaced` copies, and of the copies that those copies had replaced. */
+export function recordReplacement(copy: Volume, replaced: readonly Volume[], decidedAt: Instant): Volume {
+  const storeIds = [
+    ...replaced.map(({ storeId }) => storeId),
+    ...[copy, ...replaced].flatMap(({ replaces }) => replaces),
+  ];
+  const replaces = [...new Set(storeIds)].flatMap((id) => (id === undefined || id === copy.storeId ? [] : [id]));
+  return {
+    ...omit(copy, ["replaces"]),
+    decidedAt,
+    ...(replaces.length > 0 && { replaces: replaces.slice(0, maxReplacedStores) }),
+  };
+}
+
+/**
+ * Whether only a node's mark says that the copy was replaced, as happens after the cluster state is restored. Tasks
+ * wait for such a copy until a user selects a copy, because the replacement may be lost or unknown to the cluster.
+ */
+export function isOutdatedCopy({ supersededAt, isStale }: Volume): boolean {
+  return supersededAt !== undefined && isStale !== true;
+}
