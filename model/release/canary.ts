@@ -29,7 +29,7 @@ export interface Canary {
    */
   readonly promoteAfterMs?: number;
   readonly maxRestarts: number;
-  /** The highest acceptable fraction of 5xx responses. If absent, responses are not checked. */
+  /** The highest acceptable fraction of requests that get a 5xx status or no response. If absent, requests are not checked. */
   readonly maxErrorRate?: number;
 }
 

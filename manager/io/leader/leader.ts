@@ -9,7 +9,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { accessLogTopic, proxyStatusTopic } from "../../../model/http/node-status.ts";
+import { proxyStatusTopic } from "../../../model/http/node-status.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
@@ -464,8 +464,8 @@ export class Leader implements ManagerBackend {
       clock,
       log,
       submit: (command, submitSignal) => this.submit(command, submitSignal),
-      readAccessLog: (node, request, querySignal) =>
-        this.queryClientOf(node)?.sendQuery(accessLogTopic, request, querySignal) ??
+      query: (node, topic, request, querySignal) =>
+        this.queryClientOf(node)?.sendQuery(topic, request, querySignal) ??
         Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
     });
     const stopListening = store.onCommit((changes) => {

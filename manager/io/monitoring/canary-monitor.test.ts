@@ -1,7 +1,12 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
-import { type AccessLogEntry, getEndTime } from "../../../model/http/node-status.ts";
+import {
+  type AccessLogEntry,
+  getEndTime,
+  type TaskTraffic,
+  taskTrafficTopic,
+} from "../../../model/http/node-status.ts";
 import { isAvailable } from "../../../model/task/task.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
@@ -13,13 +18,23 @@ const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";
 const { signal } = new AbortController();
 
 /**
- * A test fixture with a two-replica service whose update is waiting for promotion. The test writes the proxy's access
- * log.
+ * A test fixture with a two-replica service whose update is waiting for promotion. The test writes the proxy's
+ * counters, and the access log that is used instead on a node that runs an older version.
  */
 class Fixture {
   readonly script = new ScenarioRunner();
   readonly world = this.script.world;
   isProxyDown = false;
+  isOlder = false;
+  silentNode = "";
+  counters: Omit<TaskTraffic, "address"> = {
+    epoch: "1",
+    attempts: 70,
+    responses: 60,
+    responses5xx: 50,
+    active: 0,
+    isUnreachable: false,
+  };
   monitor = this.createMonitor();
   readonly #log: AccessLogEntry[] = [];
 
@@ -34,8 +49,12 @@ class Fixture {
       view: () => this.world.state,
       clock: { now: () => this.world.now },
       submit: async (command) => this.world.turn([command]),
-      readAccessLog: async (_node, { endedAfter = 0, limit }) => {
-        if (this.isProxyDown) throw new Error("no reply");
+      query: async (node, topic, request) => {
+        if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
+        if (topic === taskTrafficTopic && this.isOlder) throw new Error("unknown topic");
+        if (!("limit" in request))
+          return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
+        const { endedAfter = 0, limit } = request;
         return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
       },
       log: (message) => expect.unreachable(message),
@@ -55,10 +74,25 @@ class Fixture {
    * leader's clock.
    */
   respond(by: "canary" | "old", status: number, count: number): void {
-    const tasks = [...this.world.state.tasks()].filter(isAvailable);
-    const taskAddress = tasks.find(({ canary }) => (canary !== undefined) === (by === "canary"))?.gatewayAddress;
+    const taskAddress = this.#getAddress(by);
+    if (by === "canary") this.count({ attempts: count, responses: count, responses5xx: status >= 500 ? count : 0 });
     const common = { routeId: `${this.service.id}/`, client: "", bytes: 0, durationMs: 1, method: "GET", url: "/" };
     for (let at = 0; at < count; at += 1) this.#log.push({ ...common, time: this.#log.length, status, taskAddress });
+  }
+
+  count(added: Partial<Record<"attempts" | "responses" | "responses5xx" | "active", number>>): void {
+    for (const [field, amount] of Object.entries(added))
+      this.counters = { ...this.counters, [field]: this.counters[field as keyof typeof added] + amount };
+  }
+
+  get #oldCounters() {
+    const { length } = this.#log;
+    return { address: this.#getAddress("old"), epoch: "1", attempts: length, responses: length, responses5xx: length };
+  }
+
+  #getAddress(of: "canary" | "old"): string | undefined {
+    const tasks = [...this.world.state.tasks()].filter(isAvailable);
+    return tasks.find(({ canary }) => (canary !== undefined) === (of === "canary"))?.gatewayAddress;
   }
 
   /** Returns the canary phase while the update is waiting for promotion, and the update state afterwards. */
@@ -85,20 +119,24 @@ test("promotes a service without routes once its canary task has stayed up for t
   expect(fixture.audit).toEqual(["skein.canary: service promote web: healthy for 1m"]);
 });
 
-test("counts each response of the canary task once, and ignores old tasks and earlier requests", async () => {
-  const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
-  fixture.respond("canary", 500, 30);
-  await fixture.checkAfter(0);
-  fixture.respond("old", 500, 30);
-  fixture.respond("canary", 502, 1);
-  fixture.respond("canary", 404, 9);
-  expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
-  fixture.respond("canary", 200, 10);
-  expect(await fixture.checkAfter(30_000)).toBe("updating");
-  expect(fixture.audit).toEqual([
-    "skein.canary: service promote web: healthy for 1m; 1 of 20 responses had a 5xx status",
-  ]);
-});
+test.each([false, true])(
+  "counts each response of the canary task once, and ignores old tasks and earlier requests (older node: %s)",
+  async (isOlder) => {
+    const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
+    fixture.isOlder = isOlder;
+    fixture.respond("canary", 500, 30);
+    await fixture.checkAfter(0);
+    fixture.respond("old", 500, 30);
+    fixture.respond("canary", 502, 1);
+    fixture.respond("canary", 404, 9);
+    expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
+    fixture.respond("canary", 200, 10);
+    expect(await fixture.checkAfter(30_000)).toBe("updating");
+    expect(fixture.audit).toEqual([
+      "skein.canary: service promote web: healthy for 1m; 1 of 20 responses had a 5xx status",
+    ]);
+  },
+);
 
 test("rolls back before the period ends when many responses are errors", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=10m onfail=rollback`);
@@ -141,10 +179,104 @@ test("restarts the observation period after a leader change, and does not promot
   await fixture.checkAfter(0);
   fixture.monitor = fixture.createMonitor();
   expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+  fixture.respond("canary", 200, 1);
+  await fixture.checkAfter(2_000);
   fixture.isProxyDown = true;
   expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
   fixture.isProxyDown = false;
   expect(await fixture.checkAfter(2_000)).toBe("updating");
+});
+
+describe("automatic promotion", () => {
+  async function observe(options = ""): Promise<Fixture> {
+    const fixture = new Fixture(`${route} skein.canary.promote-after=1m ${options}`.trim());
+    await fixture.checkAfter(0);
+    return fixture;
+  }
+  const getFailure = ({ service }: Fixture) => service.updateStatus?.failure?.cause;
+
+  test("fails a canary whose requests were retried on other tasks, also across a reload of the proxy", async () => {
+    const fixture = await observe();
+    fixture.count({ attempts: 6 });
+    await fixture.checkAfter(2_000);
+    fixture.counters = { ...fixture.counters, epoch: "2", attempts: 0, responses: 0, responses5xx: 0 };
+    await fixture.checkAfter(2_000);
+    fixture.count({ attempts: 6, responses: 2 });
+    expect(await fixture.checkAfter(2_000)).toBe("canary_failed");
+    expect(getFailure(fixture)).toBe("canary failed: 10 of 12 requests got no response (limit: 5%)");
+  });
+
+  test("fails a canary early when it has stopped responding", async () => {
+    const fixture = await observe();
+    fixture.count({ attempts: 10, active: 10 });
+    expect(await fixture.checkAfter(2_000)).toBe("canary_observing");
+    expect(await fixture.checkAfter(30_000)).toBe("canary_failed");
+  });
+
+  test.each([
+    ["hang", 0, "canary_failed"],
+    ["are only slow", 20, "updating"],
+  ])(
+    "waits for requests that are open when the period ends, and then decides (they %s)",
+    async (_, answered, result) => {
+      const fixture = await observe();
+      fixture.count({ attempts: 100, responses: 80, active: 20 });
+      expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+      fixture.count({ attempts: 1, responses: 1 + answered, active: -answered });
+      expect(await fixture.checkAfter(30_000)).toBe(result);
+    },
+  );
+
+  test("does not count open streams as hanging requests", async () => {
+    const fixture = await observe();
+    fixture.count({ attempts: 20, responses: 20, active: 20 });
+    expect(await fixture.checkAfter(60_000)).toBe("updating");
+  });
+
+  test("fails a canary that has stopped accepting connections, although its error rate is low", async () => {
+    const fixture = await observe();
+    fixture.count({ attempts: 1_001, responses: 1_000 });
+    fixture.counters = { ...fixture.counters, isUnreachable: true };
+    expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+    expect(await fixture.checkAfter(30_000)).toBe("canary_failed");
+  });
+
+  test("fails a canary that receives no request", async () => {
+    const fixture = await observe();
+    expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+    expect(await fixture.checkAfter(30_000)).toBe("canary_failed");
+    expect(getFailure(fixture)).toContain(
+      "received no request; send requests during the update, or set skein.canary.max-error-rate=100%",
+    );
+  });
+
+  test.each(["skein.canary.max-error-rate=100%", "skein.canary.traffic=0%"])(
+    "needs no request with %s",
+    async (label) => {
+      expect(await (await observe(label)).checkAfter(60_000)).toBe("updating");
+    },
+  );
+
+  test("fails when no proxy reports", async () => {
+    const fixture = await observe();
+    fixture.respond("canary", 200, 100);
+    await fixture.checkAfter(2_000);
+    fixture.isProxyDown = true;
+    expect(await fixture.checkAfter(90_000)).toBe("canary_failed");
+    expect(getFailure(fixture)).toContain("no proxy reported");
+  });
+
+  test("waits for a proxy that does not report, and then relies on the other proxies", async () => {
+    const fixture = await observe();
+    fixture.run("nodes w1");
+    const description = { ...assertPresent(fixture.world.state.node(asId("w1"))?.description, "w1"), proxy: {} };
+    fixture.world.observe({ ...nodeStatus(asId("w1"), "ready"), description });
+    fixture.silentNode = "w1";
+    fixture.respond("canary", 200, 100);
+    expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+    expect(await fixture.checkAfter(30_000)).toBe("updating");
+    expect(fixture.audit).toEqual([expect.stringContaining("no reply from the proxy on w1")]);
+  });
 });
 
 test("ignores a decision to promote or fail a canary when the decision is for an earlier update attempt", () => {

@@ -6,9 +6,17 @@ import { accessLogTailMax } from "../../../model/api/route-responses.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change, View } from "../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
-import { type AccessLogRequest, getEndTime } from "../../../model/http/node-status.ts";
+import {
+  type AccessLogRequest,
+  accessLogTopic,
+  getEndTime,
+  type TaskTrafficRequest,
+  taskTrafficTopic,
+} from "../../../model/http/node-status.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
+import { parseTaskTrafficReply } from "../../../model/parse/task-traffic.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import {
   getAttemptKey,
@@ -19,13 +27,19 @@ import {
 } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
-import { type CanaryObservation, evaluateCanary } from "../../plan/release/canary-decision.ts";
+import { type CanaryTraffic, evaluateCanary } from "../../plan/release/canary-decision.ts";
+import { ProxyTally, sumCounts } from "./canary-tally.ts";
 
 export interface CanaryPort {
   readonly view: () => View;
   readonly clock: Pick<Clock, "now">;
   /** Rejects if the node does not respond. */
-  readonly readAccessLog: (node: NodeId, request: AccessLogRequest, signal: AbortSignal) => Promise<unknown>;
+  readonly query: (
+    node: NodeId,
+    topic: string,
+    request: AccessLogRequest | TaskTrafficRequest,
+    signal: AbortSignal,
+  ) => Promise<unknown>;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
   readonly log: (message: string, fields: Record<string, unknown>) => void;
 }
@@ -38,21 +52,17 @@ const auditName = "skein.canary";
 /** Counts the requests and errors of the canary tasks during one update attempt. */
 interface Tally {
   readonly attempt: string;
-  /** The time of the first reply from any proxy. */
-  since: Instant | undefined;
-  requests: number;
-  errors: number;
-  /**
-   * For each proxy, the position up to which its access log has been read. The position is the end time of a request,
-   * according to the proxy's clock.
-   */
-  readonly cursors: Map<NodeId, number>;
+  /** The time of the first query. */
+  readonly since: Instant;
+  readonly proxies: Map<NodeId, ProxyTally>;
+  /** The number of responses at the last query. */
+  responses: number;
+  stalledSince: Instant | undefined;
 }
 
 /**
- * Promotes canary updates that stay healthy, and marks an update as failed if its tasks return too many errors. Errors
- * are counted from the proxies' access logs, which record the task that served each request. The counts are kept only
- * in memory.
+ * Promotes canary updates that stay healthy, and marks an update as failed if too many requests to its tasks fail. The
+ * proxies count the requests of each task. The leader keeps the totals only in memory.
  */
 export class CanaryMonitor {
   readonly #port: CanaryPort;
@@ -102,12 +112,12 @@ export class CanaryMonitor {
     const { view, clock, submit } = this.#port;
     const canary = getMonitoredCanary(service);
     if (canary === undefined) return;
-    const responses = await this.#countResponses(service, canary, signal);
+    const traffic = await this.#countRequests(service, canary, signal);
     // Read the tasks after the proxies have replied, because a canary task may have been replaced in the meantime.
     const tasks = this.#listCanaryTasks(service).filter(isDesiredAlive);
     const isObserving = view().service(service.id)?.updateStatus?.hold?.phase === "canary_observing";
     const running = isObserving && tasks.every(isAvailable) ? tasks : [];
-    const decision = evaluateCanary(canary, { running, responses }, clock.now());
+    const decision = evaluateCanary(canary, { running, traffic }, clock.now());
     if (decision.kind === "wait") return;
     const kind = decision.kind === "promote" ? "promoteService" : "failCanary";
     const { reason } = decision;
@@ -119,11 +129,8 @@ export class CanaryMonitor {
     return tasks.filter((task) => task.canary !== undefined && task.specVersion === specVersion);
   }
 
-  async #countResponses(
-    service: HeldService,
-    canary: Canary,
-    signal: AbortSignal,
-  ): Promise<CanaryObservation["responses"]> {
+  async #countRequests(service: HeldService, canary: Canary, signal: AbortSignal): Promise<CanaryTraffic | undefined> {
+    const { view, clock } = this.#port;
     const isRouted = canary.receivesTraffic || canary.previewRoute !== undefined;
     if (!isRouted || getServiceSettings(service.spec).routes.length === 0) return undefined;
     const attempt = getAttemptKey(service);
@@ -131,37 +138,66 @@ export class CanaryMonitor {
     const tally: Tally =
       existingTally?.attempt === attempt
         ? existingTally
-        : { attempt, since: undefined, requests: 0, errors: 0, cursors: new Map() };
+        : { attempt, since: clock.now(), proxies: new Map(), responses: 0, stalledSince: undefined };
     this.#tallies.set(service.id, tally);
-    const proxies = listIngressNodes(this.#port.view()).filter(({ status }) => status.state === "ready");
-    const replies = await Promise.allSettled(proxies.map(({ id }) => this.#readProxy(id, service, tally, signal)));
-    const isCurrent = replies.some(({ status }) => status === "fulfilled");
-    const now = this.#port.clock.now();
-    if (isCurrent) tally.since ??= now;
-    return { requests: tally.requests, errors: tally.errors, since: tally.since ?? now, isCurrent };
+    // A proxy that is not running sends no requests, so its reply is not needed.
+    const nodes = listIngressNodes(view()).filter(
+      ({ status, description }) => status.state === "ready" && description?.proxy?.error === undefined,
+    );
+    const replies = await Promise.allSettled(nodes.map(({ id }) => this.#readProxy(id, service, tally, signal)));
+    const current = replies.flatMap((reply) => (reply.status === "fulfilled" ? [reply.value] : []));
+    // The requests that were waiting on a node that no longer replies may have been answered since.
+    const counts = sumCounts(
+      [...tally.proxies.values()].map((proxy) =>
+        current.includes(proxy) ? proxy.counts : { ...proxy.counts, waiting: 0 },
+      ),
+    );
+    const isStalled = counts.waiting > 0 && counts.responses === tally.responses;
+    tally.stalledSince = isStalled ? (tally.stalledSince ?? clock.now()) : undefined;
+    tally.responses = counts.responses;
+    return {
+      ...counts,
+      since: tally.since,
+      stalledSince: tally.stalledSince,
+      silentNodes: nodes.filter((_, index) => replies[index]?.status === "rejected").map(getHostname),
+      isCurrent: current.length > 0,
+      isUnreachable: current.some(({ isUnreachable }) => isUnreachable),
+    };
   }
 
-  async #readProxy(node: NodeId, service: Service, tally: Tally, signal: AbortSignal): Promise<void> {
-    const cursor = tally.cursors.get(node);
+  async #readProxy(node: NodeId, service: Service, { proxies }: Tally, signal: AbortSignal): Promise<ProxyTally> {
+    const proxy = proxies.get(node) ?? new ProxyTally();
+    proxies.set(node, proxy);
+    const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
+    try {
+      const reply = await this.#port.query(node, taskTrafficTopic, { serviceId: service.id }, timeout);
+      const addresses = this.#listCanaryAddresses(service);
+      proxy.addCounters(parseTaskTrafficReply(reply).filter(({ address }) => addresses.has(address)));
+    } catch (error) {
+      if (proxy.hasCounters) throw error;
+      await this.#readAccessLog(node, service, proxy, timeout);
+    }
+    return proxy;
+  }
+
+  /** Serves nodes that run an older version. Their log lacks hanging requests, and attempts that were retried. */
+  async #readAccessLog(node: NodeId, service: Service, proxy: ProxyTally, signal: AbortSignal): Promise<void> {
+    const { cursor } = proxy;
     // Use a proxy's first reply only to initialize the cursor. Earlier requests are not counted, because they may have
     // gone to another task that had the same address.
     const limit = cursor === undefined ? 1 : accessLogTailMax;
-    const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
     const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };
-    const entries = parseAccessLog(await this.#port.readAccessLog(node, request, timeout));
+    const entries = parseAccessLog(await this.#port.query(node, accessLogTopic, request, signal));
     const last = entries.at(-1);
-    tally.cursors.set(node, last === undefined ? (cursor ?? 0) : getEndTime(last));
+    proxy.cursor = last === undefined ? (cursor ?? 0) : getEndTime(last);
     if (cursor === undefined) return;
-    const addresses = new Set(
-      this.#listCanaryTasks(service)
-        .filter(isDesiredAlive)
-        .flatMap((task) => task.gatewayAddress ?? []),
-    );
-    for (const entry of entries) {
-      if (entry.status < 0 || !addresses.has(entry.taskAddress ?? "")) continue;
-      tally.requests += 1;
-      if (entry.status >= 500) tally.errors += 1;
-    }
+    const addresses = this.#listCanaryAddresses(service);
+    proxy.addLogEntries(entries.filter(({ taskAddress = "" }) => addresses.has(taskAddress)));
+  }
+
+  #listCanaryAddresses(service: Service): ReadonlySet<string> {
+    const tasks = this.#listCanaryTasks(service).filter(isDesiredAlive);
+    return new Set(tasks.flatMap((task) => task.gatewayAddress ?? []));
   }
 }
 
