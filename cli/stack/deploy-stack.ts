@@ -9,6 +9,7 @@ import { listStackServices } from "./deploy-services.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
+import { servesUntilReplaced } from "./renamed-services.ts";
 
 export type StackRequest = DeployRequest & {
   /** Services that are defined in the files but belong to inactive profiles. */
@@ -23,12 +24,12 @@ export type StackRequest = DeployRequest & {
 export async function deployStack(context: Context, request: StackRequest): Promise<number> {
   const { api, terminal } = context;
   const { stack, plan, options } = request;
-  for (const { ID, Spec } of options.prune === true
-    ? findOrphanedServices(await listStackServices(api, stack), request)
-    : []) {
-    terminal.printLine(`Removing service ${Spec.Name}`);
-    await removeIfExists(api, `/services/${ID}`);
-  }
+  const orphans = options.prune === true ? findOrphanedServices(await listStackServices(api, stack), request) : [];
+  const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request));
+  await removeServices(
+    context,
+    orphans.filter((service) => !servingOrphans.includes(service)),
+  );
   await checkExternalNetworks(api, plan.externalNetworks);
   const waitTargets = await applyStack(context, request);
   if (waitTargets === undefined) return 1;
@@ -36,11 +37,19 @@ export async function deployStack(context: Context, request: StackRequest): Prom
     options.detach === true
       ? reportKeptImages(context, waitTargets)
       : await waitForServices(context, waitTargets, options);
+  if (exitCode === 0) await removeServices(context, servingOrphans);
   // Prune only after a successful deploy. After a failure, a rollback may still need the objects from the previous
   // compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   if (exitCode === 0) for (const line of formatStackUrls(stack, request.compose)) terminal.printLine(line);
   return exitCode;
+}
+
+async function removeServices({ api, terminal }: Context, services: readonly Service[]): Promise<void> {
+  for (const { ID, Spec } of services) {
+    terminal.printLine(`Removing service ${Spec.Name}`);
+    await removeIfExists(api, `/services/${ID}`);
+  }
 }
 
 /**

@@ -78,6 +78,17 @@ test("updates a route to use the newest version of a config", async () => {
   ]);
 });
 
+test.each([
+  ["after its successor exists", "", ["Creating service shop_site", "Removing service shop_web"]],
+  ["first if it publishes a port", 'ports: ["81:80"], ', ["Removing service shop_web", "Creating service shop_site"]],
+  ["first if it has data", 'volumes: ["/srv:/srv"], ', ["Removing service shop_web", "Creating service shop_site"]],
+])("prunes a renamed service with a route %s", async (_, keys, steps) => {
+  const file = (name: string) => `services: {${name}: {image: shop, ${keys}x-skein: {http: {host: a.test, port: 80}}}}`;
+  await deploy(file("web"));
+  const { stdout, exitCode } = await deploy(file("site"), "--prune");
+  expect([exitCode, stdout.match(/^\w+ service .*/gm)]).toEqual([0, steps]);
+});
+
 test("prunes a secret only when no route uses it", async () => {
   await deploy(createFile("one"));
   const labels =
