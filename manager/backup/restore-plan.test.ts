@@ -76,6 +76,21 @@ describe("a leftover volume of the same name on another node", () => {
   });
 });
 
+test.each([
+  [["data", "wal"], "restoreService", "recoverService", "service recover db"],
+  [["data"], "recoverService", "restoreService", "backup restore db"],
+] as const)("after the volumes %s were deleted, %s refers to %s, which works", (names, wrong, right, advice) => {
+  const simulation = withBackup();
+  simulation.update("replicas=0");
+  simulation.wait(minuteMs);
+  for (const name of names) simulation.node("w1").volumes.delete(name);
+  simulation.wait(minuteMs).update("replicas=1");
+  expect(listHosts(simulation.wait(minuteMs))).toEqual([]);
+  expect(() => simulation.restore(wrong, "w1")).toThrow(advice);
+  simulation.restore(right, "w1");
+  expect(listHosts(simulation.wait(minuteMs))).toEqual(["w1"]);
+});
+
 describe("a service that is scaled to zero", () => {
   test("keeps its backup status, and can be backed up and restored", () => {
     const simulation = withBackup();

@@ -117,6 +117,7 @@ async function restore(kind: "restore" | "recover", manager: ManagerBackend, cal
   const Warnings = [
     ...result.warnings,
     ...describeRisks(manager, replica, backup),
+    ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover" ? describeUnusedCopies(view, replica) : []),
   ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
@@ -146,10 +147,12 @@ function findRestoredService(view: View, { params }: Call): ConfiguredService {
 
 function selectBackup(
   view: View,
-  { backups, removedServices, target }: BackupListing,
-  { service, slot }: Replica,
+  listing: BackupListing,
+  replica: Replica,
   { request, now }: { readonly request: RunRequest; readonly now: number },
 ): StoredBackup {
+  const { backups, removedServices, target } = listing;
+  const { service, slot } = replica;
   const { Name } = service.spec;
   const { Backup: key, From: from = Name } = request;
   const ownBackups = backups.filter((backup) => backup.service === from);
@@ -158,6 +161,8 @@ function selectBackup(
       ? (findNewestBackup(ownBackups, slot, now) ?? findNewestBackup(backups, slot, now))
       : backups.find(({ id }) => id.startsWith(key));
   if (backup !== undefined && key === undefined) return backup;
+  const missingBackup = backup === undefined && from === Name && describeMissingBackup(view, listing, replica);
+  if (missingBackup) throw createPreconditionError(missingBackup);
   const removedRuns = listBackupRuns(view).filter(
     (run) => run.target === target.id && !hasService(view, run.service?.name ?? ""),
   );
@@ -170,6 +175,19 @@ function selectBackup(
   if (backup === undefined && from === Name && names.length > 0)
     throw createPreconditionError(`service ${Name} has no backup ${key}: ${hint}`);
   return findByIdOrName(key, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
+}
+
+/** Returns a message if the listing lacks the last successful backup, for example because a share is not mounted. */
+function describeMissingBackup(
+  view: View,
+  { target, backups }: BackupListing,
+  { service, slot }: Replica,
+): string | undefined {
+  const schedule = view.backupSchedule(service.id);
+  const time = schedule?.target === target.id ? schedule.slots[slot]?.lastGoodAt : undefined;
+  if (time === undefined || backups.some((backup) => backup.slot === slot && backup.time >= time)) return undefined;
+  const subject = `the last good backup of ${service.spec.Name}.${slot}, from ${new Date(time).toISOString()}`;
+  return `${subject}, is missing from target ${target.id}: check that the right storage is mounted on every node`;
 }
 
 /**

@@ -179,6 +179,14 @@ test("denies a deployer access to another stack's volume, even if an admin mount
     expect([status, body.message]).toEqual([403, expect.stringContaining("volume bank_data")]);
 });
 
+test("reports that the last good backup is missing, instead of reporting that there is no backup", async () => {
+  const { snapshots } = target;
+  target.snapshots = [];
+  const { body } = await post("/services/shop_db/restore", { DryRun: true });
+  target.snapshots = snapshots;
+  expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
+});
+
 test("lists a repository on a worker only if that worker has written to a directory that no manager can read", async () => {
   const viewer: Caller = { name: "guest", role: "view", stacks: ["shop"] };
   const list = async (name: string) =>

@@ -11,7 +11,7 @@ const maxReserveBytes = 1024 ** 3;
 const reserveShare = 0.25;
 const checkIntervalMs = 20;
 
-export interface FreeSpace {
+interface FreeSpace {
   readonly bytes: number;
   /** Infinite if the file system allocates inodes on demand. */
   readonly inodes: number;
