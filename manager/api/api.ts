@@ -48,6 +48,7 @@ import { ingressRoutes } from "./routes/skein/ingress.ts";
 import { joinTokenRoutes } from "./routes/skein/join-token.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
 import { metricsRoutes } from "./routes/skein/metrics.ts";
+import { operationRoutes } from "./routes/skein/operations.ts";
 import { outageRoutes } from "./routes/skein/outage.ts";
 import { rebalanceRoutes } from "./routes/skein/rebalance.ts";
 import { serviceActionRoutes } from "./routes/skein/service-action.ts";
@@ -180,6 +181,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...serviceMoveRoutes(),
     ...doctorRoutes(clock, random),
     ...explainRoutes(),
+    ...operationRoutes(),
     ...outageRoutes(),
     ...clusterImageRoutes(),
     ...clusterVolumeRoutes(),

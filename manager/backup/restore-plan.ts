@@ -10,7 +10,6 @@ import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isLive } from "../../model/task/task.ts";
-import { isMoveActive } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { getAvailability } from "../volume/copies.ts";
 import {
@@ -280,10 +279,6 @@ function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, j
  */
 export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
   const { kind, nodeId } = input;
-  if (isMoveActive(input.service.move))
-    throw createRestoreError(
-      `service ${input.service.spec.Name} is being moved: wait for the move to finish, or cancel it`,
-    );
   const lostCopies = kind === "recover" ? findLostCopies(view, input) : [];
   const dataNodeId = kind === "recover" ? undefined : findRestoreNode(view, input);
   if (dataNodeId !== undefined && dataNodeId !== nodeId)

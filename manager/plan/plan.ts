@@ -2,6 +2,7 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
+import { isUnfinished } from "../../model/backup/run.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
@@ -270,6 +271,9 @@ function getScope(
   for (const change of changes) {
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
+    // An update or a release command may have been waiting for the run that has ended.
+    if (change.table === "backupRun" && change.row?.service !== undefined && !isUnfinished(change.row))
+      services.add(change.row.service.id);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // If a task on an overcommitted node changes, reconcile that node. The task may have freed capacity for the tasks
     // that did not fit (marked `crowded`).

@@ -171,6 +171,9 @@ export abstract class BaseView implements IndexedView {
   backupRuns(): Iterable<BackupRun> {
     return this.all("backupRun");
   }
+  unfinishedBackupRuns(): Iterable<BackupRun> {
+    return this.find("backupRun", "state", "unfinished");
+  }
   alerts(): Iterable<Alert> {
     return this.all("alert");
   }

@@ -7,8 +7,8 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
+import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
-import { findSlotHold } from "../../model/service/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
@@ -176,9 +176,10 @@ export function findMoveProblem(view: View, service: Service, move: ActiveMove):
   );
 }
 
-/** Whether the slot may be stopped now, without interfering with a backup or violating `skein.min-available`. */
+/** Whether the slot may be stopped now, without interfering with another operation or violating `skein.min-available`. */
 export function mayStopSlot(view: View, service: Service, slot: number): boolean {
-  if (findSlotHold(service, slot) !== undefined) return false;
+  const id = service.move?.id;
+  if (findBlocker(view, service, { kind: "move", slot, ...(id !== undefined && { id }) }) !== undefined) return false;
   const available = [...view.tasksOfService(service.id)].filter(isAvailable);
   const others = available.filter((task) => task.slot !== slot);
   return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;

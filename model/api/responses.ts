@@ -3,6 +3,7 @@ import type { SwarmSpec } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { NodeSpec, Node as StoredNode } from "../node/node.ts";
+import type { OperationKind } from "../operation/operation.ts";
 import type { HoldPhase } from "../release/hold.ts";
 import type { JobRun as StoredRun } from "../service/job-run.ts";
 import type { RebalanceStatus } from "../service/rebalance.ts";
@@ -356,9 +357,21 @@ export interface Explanation {
   readonly ServiceName: string;
   /** The status of an update that is still at its release command or canary stage. */
   readonly Update?: UpdateStatus;
+  /** Absent if the service has no operation in progress. */
+  readonly Operations?: readonly ServiceOperation[];
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no HTTP routes. */
   readonly Routes?: readonly RouteSummary[];
+}
+
+/** An item of `GET /skein/v1/services/{id}/operations`. */
+export interface ServiceOperation {
+  readonly Kind: OperationKind;
+  /** The ID of a move or backup run. */
+  readonly ID?: string;
+  readonly Slot?: number;
+  readonly IsWaiting: boolean;
+  readonly Message: string;
 }
 
 export interface NodeEligibility {

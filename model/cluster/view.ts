@@ -84,6 +84,8 @@ export interface View {
   backupTargets(): Iterable<BackupTarget>;
   backupSchedule(id: string): BackupSchedule | undefined;
   backupRuns(): Iterable<BackupRun>;
+  /** Returns the queued and running runs. */
+  unfinishedBackupRuns(): Iterable<BackupRun>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
   ingress(): Ingress | undefined;

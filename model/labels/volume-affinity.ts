@@ -7,7 +7,7 @@ import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
  * `skein.volume-affinity=off` label disables pinning.
  */
 export function keepsVolumes({ Labels, TaskTemplate }: Pick<ServiceSpec, "Labels" | "TaskTemplate">): boolean {
-  return Labels[volumeAffinityLabel] !== "off" && hasNodeVolumes(TaskTemplate);
+  return hasNodeVolumes(TaskTemplate) && Labels[volumeAffinityLabel] !== "off";
 }
 
 /** Returns whether the task mounts a named, node-local volume. */

@@ -2,6 +2,8 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { parseFollowInterval } from "../labels/follow.ts";
 import { isStopped } from "../labels/stopped.ts";
+import type { OperationView } from "../operation/operation.ts";
+import { findBlocker } from "../operation/overlap.ts";
 import { parseRegistryReference } from "../registry/reference.ts";
 import { getRequestedService } from "../release/hold.ts";
 import { findActiveRun } from "./job-run.ts";
@@ -47,12 +49,10 @@ export function getFollowInterval({ spec, removedAt }: Service): number | undefi
   return intervalMs === undefined || isStopped(spec) ? undefined : intervalMs;
 }
 
-/** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
-export function blocksAutomaticUpdate({ updateStatus, runs }: Service): boolean {
-  if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
-  // A failed release command or canary is treated like a paused update: neither blocks an automatic update.
-  if (updateStatus?.hold !== undefined) return !updateStatus.hold.phase.endsWith("_failed");
-  return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
+/** Whether an automatic update must wait, because it would interrupt another operation or a job's run. */
+export function blocksAutomaticUpdate(view: OperationView, service: Service): boolean {
+  if (service.runs !== undefined && findActiveRun(service.runs) !== undefined) return true;
+  return findBlocker(view, service, { kind: "automaticUpdate" }) !== undefined;
 }
 
 /** Whether the service should be updated automatically if its image tag points to this digest. */

@@ -2,7 +2,9 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { keepsVolumes } from "../labels/volume-affinity.ts";
-import { getServingService } from "../release/hold.ts";
+import { getUpdateOperation } from "../operation/operation.ts";
+import { overlap } from "../operation/overlap.ts";
+import { getServingService, isHeld } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
 import { getMode, type Service } from "./service.ts";
 
@@ -38,10 +40,10 @@ export function getRebalanceBlockedReason(service: Service): string | undefined 
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
     return "uses custom node ranking (skein.prefer, skein.rank)";
   }
-  if (service.updateStatus?.hold !== undefined) return "has a held update";
-  const state = service.updateStatus?.state;
-  // Do not rebalance during a paused update. Moved tasks are recreated with the new spec, so rebalancing would in
-  // effect resume the update.
-  if (state === "paused" || state === "rollback_paused") return "has a paused update";
-  return state === "updating" || state === "rollback_started" ? "is being updated" : undefined;
+  // A paused update counts too. Moved tasks are recreated with the new spec, so rebalancing would in effect resume the
+  // update. Moves, backups and restores need no check, because they apply only to services with local volumes.
+  const update = getUpdateOperation(service);
+  if (update === undefined || overlap.rebalance[update.kind] !== "reject") return undefined;
+  if (isHeld(service)) return "has a held update";
+  return update.kind === "update" ? "is being updated" : "has a paused update";
 }

@@ -15,7 +15,7 @@ export const explain = command({
     "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
     "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible. " +
     "For a service with HTTP routes, also show their status, and why a certificate or proxy has failed. " +
-    "If an update is waiting for a release command or for canary tasks, also show why.",
+    "If an update, move, backup or restore is in progress, also show what it is doing or waiting for.",
   examples: [
     ["skein service explain web", "Find out why a task of web is pending"],
     ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],
@@ -32,6 +32,11 @@ export const explain = command({
     const isTable = (values.format ?? "table") === "table";
     if (isTable && response.Update !== undefined) {
       terminal.printLine(escapeLine(`The update is held: ${response.Update.Message}`));
+      terminal.printLine("");
+    }
+    if (isTable && response.Operations !== undefined) {
+      terminal.printLine("In progress:");
+      for (const { Message } of response.Operations) terminal.printLine(escapeLine(`  ${Message}`));
       terminal.printLine("");
     }
     printList(terminal, buildExplanationListing(response), values);

@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
+import { isUnfinished } from "../../../model/backup/run.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { PreparedCa } from "../../../model/cluster/root-ca.ts";
@@ -115,6 +116,7 @@ export class FakeManager implements ManagerBackend {
       backupTargets: () => this.tables.backupTarget.values(),
       backupSchedule: (id) => this.tables.backupSchedule.get(id),
       backupRuns: () => this.tables.backupRun.values(),
+      unfinishedBackupRuns: () => [...this.tables.backupRun.values()].filter(isUnfinished),
       auditBatches: () => audit.values(),
       keyedChange: (id) => keyedChange.get(id),
     };

@@ -53,6 +53,7 @@ const routesByRole = {
     "GET /skein/v1/services/:id/runs",
     "GET /skein/v1/services/:id/history",
     "GET /skein/v1/services/:id/explain",
+    "GET /skein/v1/services/:id/operations",
     "GET /skein/v1/services/:id/rebalance",
     "GET /skein/v1/services/:id/move",
   ],

@@ -1,3 +1,4 @@
+import { isUnfinished } from "../../../model/backup/run.ts";
 import { withoutCredentials } from "../../../model/backup/target.ts";
 import type { Grant, Permissions } from "../../../model/cluster/access.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
@@ -146,6 +147,7 @@ export class VisibleView implements View {
     const rows = [...this.#all.backupRuns()].filter((row) => isVisible(this.#permissions, "backupRun", row));
     return stacks === undefined ? rows : rows.map((row) => redactRunErrors(stacks, row));
   };
+  unfinishedBackupRuns: View["unfinishedBackupRuns"] = () => [...this.backupRuns()].filter(isUnfinished);
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }

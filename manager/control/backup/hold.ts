@@ -4,6 +4,8 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { findBlocker } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { BackupObstacle } from "../../backup/backup-job.ts";
@@ -29,13 +31,14 @@ export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): bool
   return findSlotHold(service, slot)?.owner === run.id;
 }
 
-/**
- * Returns an obstacle if another operation, such as a volume move, has already stopped the task and is keeping it
- * stopped.
- */
-export function findConflictingHold({ service, slot }: Replica): BackupObstacle | undefined {
-  const hold = findSlotHold(service, slot);
-  return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
+/** Returns an obstacle if the run must wait for another operation on the service. */
+export function findOperationObstacle(
+  view: View,
+  { service, slot }: Replica,
+  { kind, id }: BackupRun,
+): BackupObstacle | undefined {
+  const blocker = kind === "verify" || kind === "prune" ? undefined : findBlocker(view, service, { kind, slot, id });
+  return blocker && { obstacle: `${blocker.name} has not finished yet`, isBrief: true };
 }
 
 /**

@@ -1,9 +1,11 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { requireBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, getRunSubject, isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
+import { type BackupRun, getRunSubject, isUnfinished } from "../../../model/backup/run.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
+import { admit, describeConflict, type Request } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
 import { isNodeLost } from "../../backup/replica.ts";
 import { checkDestination, planRestoreJob } from "../../backup/restore-plan.ts";
@@ -11,7 +13,6 @@ import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
-import { findConflictingHold } from "./hold.ts";
 import { cancelledError, findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
@@ -34,6 +35,7 @@ export function backUpService(
   const policy = requireBackupPolicy(service.spec);
   requireTarget(draft, policy.target);
   const runs = selectSlots(draft, service, command.slot).map((slot): NewRun => {
+    requireAdmission(draft, service, { kind: "backup", slot });
     const node = findDataNode(draft, { service, slot });
     const input = { service, slot, policy, runId: "", now: context.now };
     const job = typeof node === "string" ? planBackupJob(draft, { ...input, nodeId: node }) : node;
@@ -72,14 +74,15 @@ export function restoreService(
   requireTarget(draft, target);
   selectRestoreSlot(draft, service, slot);
   for (const other of listUnfinishedRuns(draft)) {
-    if (other.service?.id !== id || other.slot !== slot || !isRestoreOrRecovery(other)) continue;
-    if (kind !== "recover" || other.nodeId === undefined || !isNodeLost(draft, other.nodeId))
-      throw conflictError(other);
-    finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
+    // Cancel the runs on a lost node, including a run that is replacing the data there. Nothing else ends that run.
+    const isLost =
+      other.service?.id === id && other.slot === slot && other.nodeId !== undefined && isNodeLost(draft, other.nodeId);
+    if (kind === "recover" && isLost)
+      finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
   }
-  const input = { kind, service: getServingService(requireRow(draft, "service", id)), slot, backup, nodeId } as const;
-  const hold = listUnfinishedRuns(draft).some((run) => run.service?.id === id) ? undefined : findConflictingHold(input);
-  if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
+  const current = getServingService(requireRow(draft, "service", id));
+  requireAdmission(draft, current, { kind, slot });
+  const input = { kind, service: current, slot, backup, nodeId } as const;
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
   return {
@@ -100,6 +103,15 @@ export function cancelRun(draft: Draft, id: string, { now }: Context): CommandRe
   }
   finishRun(draft, run, { now, error: cancelledError });
   return done;
+}
+
+function requireAdmission(draft: Draft, service: Service, request: Request): void {
+  const conflict = admit(draft, service, request);
+  if (conflict?.decision !== "reject") return;
+  const verb = request.kind === "backup" ? "back up" : request.kind;
+  throw new SkeinError("CONFLICT", {
+    reason: `cannot ${verb} service ${service.spec.Name}: ${describeConflict(conflict.operation)}`,
+  });
 }
 
 function queueRuns(draft: Draft, runs: readonly NewRun[], context: Context): CommandResult {

@@ -11,7 +11,7 @@ import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
-import { findConflictingHold } from "./hold.ts";
+import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
 
 export interface AdvanceContext extends RunContext {
@@ -102,6 +102,8 @@ export function startRun(
   };
   const replica = findReplica(draft, run);
   const policy = replica && getBackupPolicy(replica.service.spec);
+  const obstacle = replica && findOperationObstacle(draft, replica, run);
+  if (obstacle !== undefined) return obstacle;
   if (run.kind === "prune" || (run.kind === "verify" && run.backup === undefined)) {
     draft.put("backupRun", { ...run, step: "list" });
   } else if (replica === undefined) {
@@ -111,9 +113,14 @@ export function startRun(
   } else if (run.kind !== "backup") {
     startRestoreJob(draft, run, replica);
   } else if (policy !== undefined) {
-    const job =
-      findConflictingHold(replica) ??
-      planBackupJob(draft, { ...replica, policy, nodeId, runId: run.id, now, isScheduled: run.isScheduled === true });
+    const job = planBackupJob(draft, {
+      ...replica,
+      policy,
+      nodeId,
+      runId: run.id,
+      now,
+      isScheduled: run.isScheduled === true,
+    });
     if ("obstacle" in job) return job;
     assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", {
       ...job,

@@ -15,6 +15,7 @@ import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
 import { applyFindings } from "./findings.ts";
 import {
   abandonReleaseTasks,
+  findOperationObstacle,
   getDowntimeError,
   getDowntimeLimit,
   holdReplica,
@@ -162,6 +163,9 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
   const removed = job.volumes.find(({ name }) => !mounted.includes(name));
   if (removed !== undefined) throw fail(`the service no longer mounts volume ${removed.name}`);
   const kind = run.kind === "recover" ? "recover" : "restore";
+  // A leader that runs an older version may have started another operation since the run was admitted.
+  const obstacle = findOperationObstacle(draft, replica, run);
+  if (obstacle !== undefined) throw fail(obstacle.obstacle);
   const copies = checkDestination(draft, { ...replica, kind, nodeId: run.nodeId }, job);
   return [...new Set(copies.map(({ nodeId }) => nodeId))];
 }

@@ -30,7 +30,7 @@ export function followTag(draft: Draft, command: Command & { kind: "followTag" }
     if (follow !== undefined && follow !== service.follow) draft.put("service", { ...service, follow });
     return done;
   }
-  if (blocksAutomaticUpdate(service) || !isNewDigest(service, check.digest)) return done;
+  if (blocksAutomaticUpdate(draft, service) || !isNewDigest(service, check.digest)) return done;
   const to = `${getTaggedName(image)}@${check.digest}`;
   const spec = withImage(service.spec, to, check.platforms);
   if (check.isStored) shareImage(draft, { spec, storedImage: check.digest }, context);

@@ -10,6 +10,7 @@ import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHostOrNoneNetwork, lacksLocalNetworkSupport } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
 import { isSameSpec, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import {
@@ -26,7 +27,7 @@ import {
   type RevisionOrigin,
 } from "../../../model/service/revision.ts";
 import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
-import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
+import { type ConfiguredService, getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
@@ -182,7 +183,7 @@ function replaceSpec(
   };
   const next = holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy });
   draft.put("service", withOlderRoutePorts(draft, service, next));
-  return { warnings };
+  return { warnings: keepsTasks ? warnings : [...warnings, ...getWaitWarnings(draft, service)] };
 }
 
 /**
@@ -236,7 +237,14 @@ function rollBack(draft: Draft, service: ConfiguredService, context: Context, by
     ...getRolledBackJobFields(service, previousSpec, now),
   };
   draft.put("service", withOlderRoutePorts(draft, service, finalizeManualRollback(service, rolledBack)));
-  return { warnings };
+  return { warnings: [...warnings, ...getWaitWarnings(draft, service)] };
+}
+
+/** The docker CLI shows no reason while an update makes no progress, so the response names the reason. */
+function getWaitWarnings(draft: Draft, service: Service): readonly string[] {
+  const blocker = findBlocker(draft, service, { kind: "update" });
+  if (blocker === undefined || blocker.kind === "release") return [];
+  return [`the update of service ${service.spec.Name} is delayed, because ${describeConflict(blocker)}`];
 }
 
 /**

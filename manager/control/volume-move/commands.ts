@@ -4,6 +4,7 @@ import type { SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { clearAbandonmentFields, volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { admit, describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { type ActiveMove, isMoveActive, type MoveCommand, type VolumeMove } from "../../../model/volume/move.ts";
@@ -35,12 +36,12 @@ export function moveService(draft: Draft, command: CommandOf<"moveService">, con
   const reject = (cause: string): SkeinError => precondition(`failed to move service ${service.spec.Name}: ${cause}`);
   const serviceProblem = findServiceProblem(service);
   if (serviceProblem !== undefined) throw reject(serviceProblem);
-  if (isMoveActive(service.move))
-    throw reject("a move is already in progress: wait for it, or cancel it with --cancel");
   const slots = listSlots(draft, service);
   const slot = command.slot ?? (slots.length === 1 ? slots[0] : undefined);
   if (slot === undefined || !slots.includes(slot))
     throw reject(`select a replica with --slot (${slots.slice(0, 10).join(", ")}${slots.length > 10 ? ", …" : ""})`);
+  const conflict = admit(draft, service, { kind: "move", slot });
+  if (conflict?.decision === "reject") throw reject(describeConflict(conflict.operation));
   const from = locateSlotData(draft, service, slot);
   if (from === undefined) throw reject(`no single node has the data of slot ${slot}: see "skein volume ls"`);
   if (from === target.id) throw reject(`its volumes are already on ${getHostname(target)}`);
@@ -71,7 +72,7 @@ export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, { now 
 
 /**
  * Applies the next step of a volume move. Throws PRECONDITION if the move has ended, or if the cluster state no longer
- * allows the step.
+ * allows the step. The step `stop` does nothing while the move must wait for another operation.
  */
 export function advanceMove(
   draft: Draft,
@@ -91,7 +92,7 @@ export function advanceMove(
   const problem = findMoveProblem(draft, service, move);
   if (problem !== undefined) throw precondition(problem);
   if (step.kind === "commit") commitMove(draft, service, move, { fingerprints: step.fingerprints, now });
-  else {
+  else if (findBlocker(draft, service, { kind: "move", slot: move.slot, id: moveId }) === undefined) {
     holdSlot(draft, id, { owner: moveId, slot: move.slot, reason: "a move" });
     setMove(draft, service, { ...move, state: "switching", stoppedAt: now });
   }

@@ -96,7 +96,8 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     const service = port.view().service(id);
     if (service === undefined) return;
     delayMs = retryMs;
-    if (blocksAutomaticUpdate(service) || port.view().cluster()?.schedulesSuspendedAt !== undefined) continue;
+    if (blocksAutomaticUpdate(port.view(), service) || port.view().cluster()?.schedulesSuspendedAt !== undefined)
+      continue;
     const reason = await checkAndUpdate(port, service, signal);
     failures = reason === undefined ? 0 : failures + 1;
     delayMs = getDelay(intervalMs, failures, reason) * (0.9 + 0.2 * port.random.fraction());

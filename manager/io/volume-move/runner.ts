@@ -125,10 +125,9 @@ export class MoveRunner {
 
   async #switchNodes(source: SourceReport): Promise<void> {
     const { from, to, slot } = this.#move;
-    this.#requireEligibleTarget();
     const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = getServingService(this.#service).spec.TaskTemplate
       .ContainerSpec;
-    await this.#advance({ kind: "stop" });
+    await this.#stopTask();
     await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, slot), {
       ms: StopGracePeriod / nanosPerMs + 2 * times.unkillableMs,
       error: "the task did not stop",
@@ -138,6 +137,16 @@ export class MoveRunner {
     const fingerprints = parseFingerprints(await this.#run(from, { kind: "verify" }));
     this.#requireEligibleTarget();
     await this.#advance({ kind: "commit", fingerprints });
+  }
+
+  async #stopTask(): Promise<void> {
+    for (;;) {
+      this.#requireEligibleTarget();
+      await this.#advance({ kind: "stop" });
+      if (this.#service.move?.state === "switching") return;
+      // A backup or a release command started just before the step was committed.
+      await this.#copyUntilConverged();
+    }
   }
 
   get #service(): Service {

@@ -4,6 +4,8 @@ import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
+import { listOperations } from "../../../model/operation/operation.ts";
+import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
@@ -72,13 +74,16 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
     state === "rollback_started" ||
     unreachable.some((task) => needsUpdateStatus(task, service));
   if (!running && dirty.length === 0 && !movingSlots.some((slot) => needsUpdate(slot, input))) return stopped;
-  const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
+  const operations = dirty.length === 0 ? [] : listOperations(input.view, service);
+  const mustWait = ({ number: slot }: Slot): boolean =>
+    getBlocker(findConflict(input.view, operations, { kind: "update", slot })) !== undefined;
+  const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0 && !mustWait(slot));
   return mergeResults([stopped, advanceUpdate(input, { dirty, free }, unreachable)]);
 }
 
 /**
  * `dirty` lists the slots that still have to be updated. `free` is the subset of `dirty` in which no old task is being
- * stopped in this pass.
+ * stopped in this pass, and which no other operation is using.
  */
 function advanceUpdate(
   input: UpdateInput,

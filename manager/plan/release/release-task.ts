@@ -4,13 +4,13 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
+import { findBlocker } from "../../../model/operation/overlap.ts";
 import type { HeldService } from "../../../model/release/hold.ts";
 import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import { finishRelease, formatRetryHint } from "../../../model/release/transitions.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
-import { mayBeRunning } from "../reconcile/down-node.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { isUnkillable } from "../reconcile/stopping.ts";
 import { findUnreadyDependency } from "./dependencies.ts";
@@ -74,16 +74,11 @@ export function advanceRelease(tasks: readonly Task[], context: HeldUpdateContex
   if (task?.status.state === "complete") return setStatus(service, finishRelease(service));
   if (task === undefined && hold.releaseTaskId !== undefined)
     return fail(service, "may have run: its task was deleted");
-  if (task === undefined || (task.neverStarted === true && !exitedOnItsOwn(task)))
-    return prepareTask(tasks, release, context);
-  return task.desiredState === "ready" ? startWhenPrepared(task, service) : awaitResult(task, context);
+  if (task === undefined || (task.neverStarted === true && !exitedOnItsOwn(task))) return prepareTask(release, context);
+  return task.desiredState === "ready" ? startWhenPrepared(task, context) : awaitResult(task, context);
 }
 
-function prepareTask(
-  tasks: readonly Task[],
-  release: ReleaseCommand,
-  { service, view, now }: HeldUpdateContext,
-): ReconcileResult {
+function prepareTask(release: ReleaseCommand, { service, view, now }: HeldUpdateContext): ReconcileResult {
   const wait = (reason: string, wakeAt: Instant = never): ReconcileResult => ({
     ...setPhase(service, "release_pending", `the release command is waiting ${reason}`),
     wakeAt,
@@ -92,17 +87,18 @@ function prepareTask(
   const slot = service.spec.Mode.Global === undefined ? 1 : 0;
   const slotHold = findSlotHold(service, slot);
   if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
-  // Do not wait for an earlier release command whose node is down. By deploying again, the user has chosen not to wait
-  // for that node.
-  const isRunning = (task: Task) =>
-    mayBeRunning(task) && !isUnkillable(task) && getNode(task, view)?.status.state !== "down";
-  if (tasks.some(isRunning)) return wait("for the previous release command to exit");
+  const blocker = findBlocker(view, service, { kind: "release" });
+  if (blocker !== undefined) return wait(`for ${blocker.name}`);
   const dependency = findUnreadyDependency(service, release.waitFor, view);
   if (dependency !== undefined) return wait(`for ${dependency}`, now + dependencyCheckMs);
   return { actions: [{ kind: "start", slot, desired: "ready", release }], wakeAt: never };
 }
 
-function startWhenPrepared(task: Task, service: HeldService): ReconcileResult {
+function startWhenPrepared(task: Task, { service, view }: HeldUpdateContext): ReconcileResult {
+  // A backup or a restore may have started while the node was pulling the image.
+  const blocker = findBlocker(view, service, { kind: "release" });
+  if (blocker !== undefined)
+    return setPhase(service, "release_pending", `the release command is waiting for ${blocker.name}`);
   if (task.status.state === "ready") return { actions: setDesiredStates([task], "complete"), wakeAt: never };
   const { error } = task.status;
   const message =

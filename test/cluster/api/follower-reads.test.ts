@@ -51,6 +51,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/services/:id/logs": ({ service }) => [`/services/${service}/logs?stdout=true`],
   "/skein/v1/services/:id/runs": ({ service }) => [`/skein/v1/services/${service}/runs`],
   "/skein/v1/services/:id/history": ({ service }) => [`/skein/v1/services/${service}/history`],
+  "/skein/v1/services/:id/operations": ({ service }) => [`/skein/v1/services/${service}/operations`],
   "/skein/v1/services/:id/move": () => [],
   "/skein/v1/services/:id/rebalance": ({ service }) => [`/skein/v1/services/${service}/rebalance`],
   "/skein/v1/services/:id/explain": ({ service }) => [`/skein/v1/services/${service}/explain`],

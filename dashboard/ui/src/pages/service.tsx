@@ -8,6 +8,7 @@ import { AccessLog, RouteTable } from "../components/route/lazy.ts";
 import { CanaryPanel, isCanaryHeld } from "../components/service/canary.tsx";
 import { PlacementExplanation } from "../components/service/explain.tsx";
 import { History } from "../components/service/history.tsx";
+import { Operations } from "../components/service/operations.tsx";
 import { Runs } from "../components/service/runs.tsx";
 import { ServiceActions } from "../components/service/service-actions.tsx";
 import { ServiceState } from "../components/service/service-table.tsx";
@@ -58,6 +59,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
         <ServiceActions key={id} service={service} />
       </PageHeader>
       <Problems about={id} />
+      <Operations row={row} />
       {row.tasks.some(({ state }) => state === "pending") && <PlacementExplanation id={id} />}
       {isCanaryHeld(service) ? <CanaryPanel row={row} /> : isUpdating(service) && <UpdateSteps row={row} />}
       <Tabs base={getServicePath(service)} current={activeTab} names={tabs} />

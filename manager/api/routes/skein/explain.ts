@@ -1,5 +1,6 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { NodePlacementResult } from "../../../../model/node/fit.ts";
+import { describeOperations } from "../../../../model/operation/describe.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
@@ -20,10 +21,12 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   const Nodes = manager.explain(service).map(convertNodeResult);
   const Routes = summarizeRoutes(manager.view(), [service], manager.now());
   const Update = isHeld(service) ? convertUpdate(service) : undefined;
+  const Operations = describeOperations(manager.view(), service);
   const explanation: answer.Explanation = {
     ServiceID: service.id,
     ServiceName: service.spec.Name,
     ...(Update !== undefined && { Update }),
+    ...(Operations.length > 0 && { Operations }),
     Nodes,
     ...(Routes.length > 0 && { Routes }),
   };

@@ -1,0 +1,120 @@
+import type { NodeId } from "../../base/id.ts";
+import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
+import type { View } from "../cluster/view.ts";
+import { getHostname } from "../node/description.ts";
+import { isCanaryPhase } from "../release/hold.ts";
+import { findSlotHold } from "../service/hold.ts";
+import type { Service } from "../service/service.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
+import { isMoveActive } from "../volume/move.ts";
+
+export type OperationKind =
+  /** A rolling update or a rollback. */
+  | "update"
+  | "release"
+  | "canary"
+  /** An update that has failed, and waits for a user. */
+  | "pausedUpdate"
+  | "move"
+  | "backup"
+  /** A restore or a recovery. */
+  | "restore";
+
+/**
+ * Work on a service that takes time. Operations are derived from the stored service, tasks and backup runs. They are
+ * not stored themselves, because a leader that runs an older version would not keep them up to date.
+ */
+export interface Operation {
+  readonly kind: OperationKind;
+  /** A noun phrase for messages, such as "backup 4f2k". */
+  readonly name: string;
+  /** The ID of the move or backup run. */
+  readonly id?: string;
+  /** The replica whose data the operation uses. Absent if the operation concerns the whole service. */
+  readonly slot?: number;
+  /** The node on which a backup run works. */
+  readonly nodeId?: NodeId;
+  /** Set until the operation begins to use the service's tasks or data. */
+  readonly isQueued?: true;
+  /** The reason why the operation makes no progress, other than another operation. */
+  readonly waitingFor?: string;
+  /** Set while the operation keeps its replica stopped. */
+  readonly stopsReplica?: true;
+  /** The command that ends the operation early. */
+  readonly cancelCommand?: string;
+}
+
+/** The stored objects from which operations are derived. */
+export type OperationView = Pick<View, "node" | "tasksOfService" | "unfinishedBackupRuns">;
+
+export function listOperations(view: OperationView, service: Service): readonly Operation[] {
+  const runs = [...view.unfinishedBackupRuns()]
+    .filter((run) => run.service?.id === service.id && (run.kind === "backup" || isRestoreOrRecovery(run)))
+    .sort((left, right) => left.number - right.number);
+  const dataOperations = [...listMoves(view, service), ...runs.map(fromRun)].map((operation) =>
+    findSlotHold(service, operation.slot)?.owner === operation.id
+      ? { ...operation, stopsReplica: true as const }
+      : operation,
+  );
+  return [...listUpdateOperations(view, service), ...dataOperations];
+}
+
+type DataOperation = Operation & { readonly id: string; readonly slot: number };
+
+function listUpdateOperations(view: OperationView, service: Service): readonly Operation[] {
+  const update = getUpdateOperation(service);
+  // A release command outlives its update, because a rollback or another update never interrupts the command.
+  const running = [...view.tasksOfService(service.id)].filter((task) => runsReleaseCommand(view, task));
+  const isCurrent = running.some(({ id }) => id === service.updateStatus?.hold?.releaseTaskId);
+  if (isCurrent) return [{ kind: "release", name: "the release command" }];
+  const earlier: readonly Operation[] =
+    running.length === 0 ? [] : [{ kind: "release", name: "the previous release command" }];
+  return update === undefined ? earlier : [...earlier, update];
+}
+
+/** Returns the service's unfinished update. Without the tasks, a release command counts as not started. */
+export function getUpdateOperation({ spec, updateStatus }: Service): Operation | undefined {
+  const { hold, state } = updateStatus ?? {};
+  const cancelCommand = `skein service rollback ${spec.Name}`;
+  if (hold?.phase === "release_pending" || hold?.phase === "release_running")
+    return { kind: "release", name: "the release command", isQueued: true };
+  if (hold?.phase === "release_unknown")
+    return { kind: "release", name: "the release command", isQueued: true, waitingFor: "its node is down" };
+  if (hold !== undefined && isCanaryPhase(hold) && hold.phase !== "canary_failed")
+    return { kind: "canary", name: "the canary update", cancelCommand };
+  if (state === "paused" || state === "rollback_paused") return { kind: "pausedUpdate", name: "the paused update" };
+  if (state === "updating") return { kind: "update", name: "the rolling update", cancelCommand };
+  return state === "rollback_started" ? { kind: "update", name: "the rollback" } : undefined;
+}
+
+/**
+ * Whether the task's release command may be running. A command on a node that is down, or one that cannot be killed, is
+ * left out: it may never end, and other operations must not wait for it forever.
+ */
+function runsReleaseCommand(view: OperationView, task: Task): boolean {
+  if (task.release === undefined || !isAssigned(task) || isTerminal(task)) return false;
+  if (task.desiredState === "ready" || task.neverStarted === true) return false;
+  const isUnkillable = !isDesiredAlive(task) && task.status.error !== undefined;
+  return !isUnkillable && task.nodeId !== undefined && view.node(task.nodeId)?.status.state !== "down";
+}
+
+function listMoves(view: OperationView, { spec, move }: Service): readonly DataOperation[] {
+  if (!isMoveActive(move)) return [];
+  const target = view.node(move.to);
+  const name = `the move to ${target === undefined ? move.to : getHostname(target)}`;
+  const cancelCommand = `skein service move --cancel ${spec.Name}`;
+  return [{ kind: "move", name, id: move.id, slot: move.slot, cancelCommand }];
+}
+
+function fromRun({ id, kind, slot, state, step, nodeId, waitingFor }: BackupRun): DataOperation {
+  return {
+    kind: kind === "backup" ? "backup" : "restore",
+    name: `${kind === "recover" ? "recovery" : kind} ${id}`,
+    id,
+    slot,
+    ...(nodeId !== undefined && { nodeId }),
+    ...(waitingFor !== undefined && { waitingFor }),
+    ...(state === "queued" && { isQueued: true }),
+    ...(step !== "install" && { cancelCommand: `skein backup cancel ${id}` }),
+  };
+}
