@@ -14,7 +14,7 @@ import type { BackupTarget } from "../../model/backup/target.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import { describeOutsideData, formatOutsideDataFix, omitIgnoredData } from "../../model/service/outside-data.ts";
+import { describeMissingData, isCertain, omitIgnoredData } from "../../model/service/outside-data.ts";
 import type { Service } from "../../model/service/service.ts";
 
 interface ProblemSubject {
@@ -112,8 +112,9 @@ function checkFindings(id: string, status: SlotStatus, { about, name, selector, 
     missingData.length > 0 && {
       ...common,
       id: `backup-incomplete/${id}`,
-      title: `The backups of ${name} are incomplete`,
-      cause: `the container has data outside its volumes, in ${describeOutsideData(missingData)}: ${formatOutsideDataFix(missingData, spec)}`,
+      level: missingData.some(isCertain) ? "error" : "warning",
+      title: `The backups of ${name} are ${missingData.some(isCertain) ? "incomplete" : "empty"}`,
+      cause: describeMissingData(missingData, spec),
     },
     repositoryWarning !== undefined && {
       ...common,

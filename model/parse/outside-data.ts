@@ -10,7 +10,7 @@ const containerPath: Field<string> = {
 /** The schema for the result of `findOutsideData` in a node's reply. */
 export const outsideDataList: Field<readonly OutsideData[]> = list(
   objectSchema<OutsideData>(
-    { kind: choice("anonymous-volume", "bind-mount", "nested-mount"), path: containerPath },
+    { kind: choice("anonymous-volume", "bind-mount", "nested-mount", "container-layer"), path: containerPath },
     { defaults: { kind: "bind-mount", path: "" } },
   ),
   1_000,

@@ -2,8 +2,11 @@ import type { ServiceSpec } from "./spec.ts";
 
 /** Data that a container keeps outside its named volumes. Backups and moves do not copy this data. */
 export interface OutsideData {
-  /** A `nested-mount` is a file system that is mounted inside a named volume. */
-  readonly kind: "anonymous-volume" | "bind-mount" | "nested-mount";
+  /**
+   * A `nested-mount` is a file system that is mounted inside a named volume. Only backups report `container-layer`, with
+   * the path "/". It is a suspicion: the task is running, but all of its volumes are empty.
+   */
+  readonly kind: "anonymous-volume" | "bind-mount" | "nested-mount" | "container-layer";
   /** The path in the container. */
   readonly path: string;
 }
@@ -38,16 +41,25 @@ export function formatVolumeIgnoreLabel(data: readonly OutsideData[], spec: Pick
   return `${volumeIgnoreLabel}=${[...paths].join(",")}`;
 }
 
-/** Returns the advice for data that is missing from a service's backups. */
-export function formatOutsideDataFix(data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): string {
-  // Order matters: changing the mounts replaces the task, which deletes its anonymous volumes.
-  return `copy that data out of the container and then move it into a named volume, or set the label ${formatVolumeIgnoreLabel(data, spec)} to leave it out`;
+export function isCertain({ kind }: OutsideData): boolean {
+  return kind !== "container-layer";
+}
+
+/** Describes the data that is missing from a service's backups, and the fix. */
+export function describeMissingData(data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): string {
+  const certainData = data.filter(isCertain);
+  if (certainData.length === 0)
+    return `the volumes contain no data: check that they are mounted where the application writes; if they may be empty, set the label ${formatVolumeIgnoreLabel(data, spec)}`;
+  // The order matters, because changing the mounts replaces the task, which deletes its anonymous volumes.
+  const fix = `copy that data out of the container and then move it into a named volume, or set the label ${formatVolumeIgnoreLabel(certainData, spec)} to leave it out`;
+  return `the container has data outside its volumes, in ${describeOutsideData(certainData)}: ${fix}`;
 }
 
 const kindNames: Readonly<Record<OutsideData["kind"], string>> = {
   "anonymous-volume": "anonymous volume",
   "bind-mount": "bind mount",
   "nested-mount": "file system mounted inside a volume",
+  "container-layer": "container file system",
 };
 
 function listIgnoredPaths({ Labels }: Pick<ServiceSpec, "Labels">): readonly string[] {

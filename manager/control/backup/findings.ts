@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-import { describeOutsideData, formatOutsideDataFix, omitIgnoredData } from "../../../model/service/outside-data.ts";
+import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findReplica, type StartedRun } from "./start-run.ts";
 
@@ -13,12 +13,11 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   const { outsideData = [], repositoryWarning, isUncached } = report;
   const spec = findReplica(draft, run)?.service.spec ?? { Labels: {} };
   const missingData = omitIgnoredData(outsideData, spec);
-  const dataWarning =
-    missingData.length > 0 &&
-    `the container has data outside its volumes, in ${describeOutsideData(missingData)}: ${formatOutsideDataFix(missingData, spec)}`;
+  const dataWarning = missingData.length > 0 && describeMissingData(missingData, spec);
   // A dump contains the database wherever its files are stored, so it is always worth keeping.
   const isRequired = run.job?.spec.kind === "volumes" && draft.backupSchedule(run.service?.id ?? "")?.requiresAllData;
-  if (dataWarning !== false && isRequired === true) throw new SkeinError("PRECONDITION", { reason: dataWarning });
+  if (dataWarning !== false && isRequired === true && missingData.some(isCertain))
+    throw new SkeinError("PRECONDITION", { reason: dataWarning });
   const warnings = [
     dataWarning,
     repositoryWarning ?? false,

@@ -89,10 +89,13 @@ export function forgetExpiredSnapshots(
     now,
   });
   const snapshotIds = expiredIds.slice(0, maxSnapshotsToForget);
-  if (snapshotIds.length > 0 || run.isScheduled !== true || mayHaveUnusedData(draft, run)) {
+  const isManual = run.isScheduled !== true;
+  if (snapshotIds.length > 0 || (isManual && snapshots.length > 0) || mayHaveUnusedData(draft, run)) {
     const remaining = expiredIds.length - snapshotIds.length;
     const warning = remaining > 0 && { warnings: [`${remaining} expired snapshots remain for the next prune`] };
     assignJob(draft, { ...run, ...warning }, "forget", { kind: "forget", snapshotIds });
+  } else if (isManual) {
+    finishRun(draft, { ...run, warnings: [`no backups were found in target ${run.target}`] }, { now });
   } else {
     // There is nothing to prune, so do not keep the run in the history.
     finishRun(draft, run, { now });

@@ -166,6 +166,15 @@ describe("data outside the volumes", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
+  test("keeps a backup of empty volumes, and raises an alert", () => {
+    const simulation = new Simulation().deploy();
+    const run = backUpWithReport(simulation, { outsideData: [{ kind: "container-layer", path: "/" }] });
+    expect(run).toMatchObject({ state: "complete", warnings: [expect.stringContaining("skein.volume-ignore=/")] });
+    expect(listProblems(simulation)).toEqual(["The backups of db are empty"]);
+    simulation.update("skein.volume-ignore=/");
+    expect(listProblems(simulation)).toEqual([]);
+  });
+
   test("only warns if an older version has created the service's schedule", () => {
     const simulation = withBackup();
     const id = simulation.backUp();
@@ -215,6 +224,11 @@ describe("retention", () => {
     simulation.stepUntil(id, "store");
     simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report: full });
     expect(getJob(simulation, simulation.runs.at(-1)?.id ?? "", "forget")).toEqual({ kind: "forget", snapshotIds: [] });
+  });
+
+  test("raises no alert when a service without backups is pruned", () => {
+    const { runs } = prune(new Simulation().deploy(), false);
+    expect(runs).toMatchObject([{ state: "complete", warnings: ["no backups were found in target offsite"] }]);
   });
 
   test("removes recent backups only on request, and never the newest backup", () => {

@@ -91,10 +91,8 @@ test("twenty consecutive backups can be restored and pass the integrity checks",
   console.log(`pauses in ms: ${pauses.sort((left, right) => left - right).join(" ")}`);
   // The engine reports a paused container as unhealthy, but the task must not be replaced because of that.
   expect(await shop.findContainer()).toBe(container);
-  await eventually(
-    "three backups of two volumes",
-    async () => JSON.parse(await restic("snapshots --json")).length === 6,
-  );
+  await skein("backup prune --include-recent shop_db");
+  expect(JSON.parse(await restic("snapshots --json"))).toHaveLength(6);
   await eventually("no scratch volumes", async () => (await shop.engine("volume ls -q")) === "shop_data\nshop_lite");
 }, 1_800_000);
 

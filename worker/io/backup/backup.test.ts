@@ -209,6 +209,20 @@ describe("restic", () => {
     expect(existsSync(node.access.targetUrl)).toBe(false);
   });
 
+  test("stops restic when it retries a wrong S3 key or bucket, and shows the cause of other retries", async () => {
+    const retry = (cause: string): void =>
+      node.wrapRestic(
+        `[ "$1" = version ] || { echo 'Stat(<config/>) returned error, retrying after 1.2s: ${cause}' >&2; exec sleep 600; }`,
+      );
+    retry("Stat: The AWS Access Key Id you provided does not exist in our records.");
+    await expect(node.list()).rejects.toThrow("failed with exit code 1: Stat: The AWS Access Key Id");
+    retry("Stat: The specified bucket does not exist");
+    expect(await node.list()).toEqual([]);
+    retry("connection refused");
+    const id = node.assign(live);
+    await until("the job to wait", async () => (await node.poll(id, 20)).message === "waiting: connection refused");
+  });
+
   test("keeps credentials out of arguments, environment variables and errors, and removes the credential files", async () => {
     const credentials = { accessKeyId: "KEYID", secretAccessKey: "secret#key" };
     node.access = { ...node.access, targetUrl: "s3:http://127.0.0.1/bucket", credentials };

@@ -110,6 +110,13 @@ test("reports the files in a writable bind mount when the service has no contain
   expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "bind-mount", path: "/uploads" }]);
 });
 
+test("suspects data in the container when a running task's volumes are empty", async () => {
+  const inspects = { taskId: node.taskId, volumes: [], bindMounts: [] };
+  expect(await backUp({}, { inspects })).not.toHaveProperty("outsideData");
+  rmSync(node.path("data", "rows"));
+  expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "container-layer", path: "/" }]);
+});
+
 test("prunes a full target by releasing the reserved space", async () => {
   const { volumes } = await createBackup();
   const reserve = `${node.repository}/skein-reserve`;

@@ -31,7 +31,7 @@ import { BackupStore } from "./store.ts";
 import { backUpDump, backUpState } from "./stream-jobs.ts";
 import { backUpVolumes } from "./volumes-job.ts";
 
-export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory"> {
+export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory" | "onRetry"> {
   /**
    * The directory on disk that holds restic's cache, the job reports and the list of paused containers. It is created
    * when the first job runs.
@@ -272,7 +272,7 @@ export class BackupRunner {
     const { directory, clock } = this.#options;
     const cacheDirectory =
       emptyCache === undefined ? join(directory, "cache") : join(directory, temporaryCaches, emptyCache);
-    const restic = await Restic.open(access, { ...this.#options, cacheDirectory });
+    const restic = await Restic.open(access, { ...this.#options, cacheDirectory, onRetry: options.onWait });
     try {
       return await work(new Repository({ ...options, restic, clock }));
     } finally {

@@ -44,7 +44,10 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   const sources = volumes.map(({ name, tags, directory }): BackupSource => {
     return { name, directory, tags: [...tags, sourceTag], ...findParentSnapshot(snapshots, directory) };
   });
-  return { ...(await copyVolumes(job, sources, repository, context)), ...findings };
+  const result = { ...(await copyVolumes(job, sources, repository, context)), ...findings };
+  // If the volume is mounted at the wrong path and the image declares no VOLUME, the data is in the container itself.
+  if (result.bytes !== 0 || job.inspects?.taskId === undefined) return result;
+  return { ...result, outsideData: [...(result.outsideData ?? []), { kind: "container-layer", path: "/" }] };
 }
 
 async function copyVolumes(

@@ -40,6 +40,8 @@ export function formatErrorLine(line: string): string {
     .trim();
 }
 
+const missingRepositoryExitCode = 10;
+
 /** Thrown when restic exits with an error. */
 export class ResticError extends Error {
   override readonly name = "ResticError";
@@ -58,7 +60,10 @@ export class ResticError extends Error {
 export function isMissingRepository(error: unknown): boolean {
   const missingConfigPattern =
     /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;
-  return error instanceof ResticError && (error.exitCode === 10 || missingConfigPattern.test(error.message));
+  return (
+    error instanceof ResticError &&
+    (error.exitCode === missingRepositoryExitCode || missingConfigPattern.test(error.message))
+  );
 }
 
 export function isLocked(error: unknown): boolean {
@@ -67,4 +72,21 @@ export function isLocked(error: unknown): boolean {
 
 export function isWrongPassword(error: unknown): boolean {
   return error instanceof ResticError && error.message.includes("wrong password or no key found");
+}
+
+/** Returns the cause in a message that announces a retry, or undefined for any other message. */
+export function parseRetryCause(text: string): string | undefined {
+  return /returned error, retrying after \S+: (.+)/.exec(text)?.[1];
+}
+
+/**
+ * Returns the error for a retry that cannot succeed. restic 0.18 and later retries a wrong S3 key or bucket for 15
+ * minutes. Like older versions, this function treats a missing bucket as a missing repository.
+ */
+export function toPermanentError(command: string, text: string): ResticError | undefined {
+  const cause = parseRetryCause(text) ?? "";
+  if (/access key id.* does not exist|signature.* does not match|InvalidAccessKeyId|SignatureDoesNotMatch/i.test(cause))
+    return new ResticError(command, 1, cause);
+  if (!/bucket does not exist|NoSuchBucket/i.test(cause)) return undefined;
+  return new ResticError(command, text.startsWith("Stat(<config") ? missingRepositoryExitCode : 1, cause);
 }

@@ -8,7 +8,14 @@ import { getErrorMessage } from "../../../../base/error.ts";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
-import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "./output.ts";
+import {
+  formatErrorLine,
+  parseMessage,
+  parseRetryCause,
+  ResticError,
+  type ResticMessage,
+  toPermanentError,
+} from "./output.ts";
 import { type ChunkWriter, runSupervisedProcess } from "./process.ts";
 
 export interface ResticOptions {
@@ -17,6 +24,8 @@ export interface ResticOptions {
   readonly cacheDirectory: string;
   /** The environment variables of skeind. Only PATH, TMPDIR and the proxy and CA settings are passed on to restic. */
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Called with the cause when restic retries a request, and with undefined when that command has ended. */
+  readonly onRetry?: (cause: string | undefined) => void;
 }
 
 export interface ResticCommand {
@@ -59,6 +68,7 @@ export class Restic {
   readonly #directory: string;
   readonly #settings: AccessSettings;
   readonly #secrets: readonly string[];
+  readonly #onRetry: ResticOptions["onRetry"];
 
   /** Writes the credential files. The caller must call `close` to remove them. */
   static async open(access: RepositoryAccess, options: ResticOptions): Promise<Restic> {
@@ -80,7 +90,7 @@ export class Restic {
         RESTIC_CACHE_DIR: options.cacheDirectory,
         RESTIC_PROGRESS_FPS: "1",
       };
-      return new Restic({ minorVersion, directory, settings: { ...settings, env }, access });
+      return new Restic({ minorVersion, directory, settings: { ...settings, env }, access, onRetry: options.onRetry });
     } catch (error) {
       await rm(directory, { recursive: true, force: true });
       throw error;
@@ -92,7 +102,9 @@ export class Restic {
     readonly directory: string;
     readonly settings: AccessSettings;
     readonly access: RepositoryAccess;
+    readonly onRetry: ResticOptions["onRetry"];
   }) {
+    this.#onRetry = parts.onRetry;
     this.minorVersion = parts.minorVersion;
     this.#directory = parts.directory;
     this.#settings = parts.settings;
@@ -108,6 +120,7 @@ export class Restic {
   async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
+    const permanentFailure = new AbortController();
     const formatErrorDetails = (): string => this.#redact(errors.join("; "));
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
     // not.
@@ -130,14 +143,21 @@ export class Restic {
         const text = formatErrorLine(line).slice(0, 500);
         if (text !== "" && !errors.includes(text)) errors.push(text);
         if (errors.length > maxErrorLines) errors.shift();
+        const cause = parseRetryCause(text);
+        if (cause === undefined) return;
+        const permanentError = toPermanentError(args[0] ?? "", this.#redact(text));
+        if (permanentError === undefined) this.#onRetry?.(this.#redact(cause));
+        else permanentFailure.abort(permanentError);
       },
-      signal,
-    }).catch((error: unknown) => {
-      // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
-      // warnings are the only place where the cause appears.
-      if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
-      throw new Error(`restic ${args[0]} timed out: ${formatErrorDetails() || "the target did not respond"}`);
-    });
+      signal: AbortSignal.any([signal, permanentFailure.signal]),
+    })
+      .finally(() => this.#onRetry?.(undefined))
+      .catch((error: unknown) => {
+        // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
+        // warnings are the only place where the cause appears.
+        if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
+        throw new Error(`restic ${args[0]} timed out: ${formatErrorDetails() || "the target did not respond"}`);
+      });
     if (exitCode !== 0) throw new ResticError(args[0] ?? "", exitCode, formatErrorDetails());
     return lines.join("\n");
   }
@@ -167,7 +187,9 @@ async function checkRequirements(targetUrl: string, env: Readonly<Record<string,
   const [, major, minor] = /^restic (\d+)\.(\d+)/.exec(version) ?? [];
   const minorVersion = major === "0" ? Number(minor) : Number.POSITIVE_INFINITY;
   if (minorVersion < minMinorVersion)
-    throw new Error(`this node has restic 0.${minor}: install restic 0.${minMinorVersion} or later`);
+    throw new Error(
+      `this node has restic 0.${minor}: install restic 0.${minMinorVersion} or later, such as the binary from https://github.com/restic/restic/releases if this distribution has no newer package`,
+    );
   const kind = getTargetKind(targetUrl);
   if (kind === "sftp") await readVersion("ssh", "-V", '"openssh-client" or "openssh-clients"');
   if (kind === "directory") await checkDirectory(targetUrl);
