@@ -186,13 +186,14 @@ test("a dump is listed as a backup only if the dump command succeeds, and the re
   expect(await listBackups()).toBe(before);
   expect(JSON.parse(await restic("snapshots --json --tag mode=command")) ?? []).toEqual([]);
 
-  await configure({ command: "pg_dump postgres" });
+  await configure({ command: "pg_dump postgres", volumes: "data" });
   shop.requireRows({ postgres: (await shop.countRows()).postgres });
   await skein("backup run shop_db");
   await skein("backup verify shop_db");
   expect(await restic("dump --tag complete,mode=command latest dump | tail -n 8")).toContain("dump complete");
   await shop.exec("psql -c 'delete from pgbench_history'");
   await skein("backup restore shop_db");
+  await shop.exec("test -s /lite/db"); // The dump does not contain this volume.
   await shop.exec("sh /checks/check.sh");
 });
 

@@ -117,6 +117,23 @@ test("suspects data in the container when a running task's volumes are empty", a
   expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "container-layer", path: "/" }]);
 });
 
+test("runs a job for another repository while a canceled job hangs", async () => {
+  const [isHanging, release] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  node.engine.onExec = async () => {
+    isHanging.resolve();
+    await release.promise;
+    return { exitCode: 1, messages: "" };
+  };
+  const job = { kind: "dump", taskId: node.taskId, command: "dump", tags } as const;
+  node.runner.update([{ kind: "backupJob", id: "hanging", runId: "another-run", job }]);
+  await node.poll("hanging", 0);
+  await isHanging.promise;
+  node.access = { ...node.access, path: "stacks/blog" };
+  createFastRepository(node.repository, node.access.password);
+  expect(await backUp()).toMatchObject({ state: "complete" });
+  release.resolve();
+});
+
 test("prunes a full target by releasing the reserved space", async () => {
   const { volumes } = await createBackup();
   const reserve = `${node.repository}/skein-reserve`;
