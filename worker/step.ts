@@ -1,6 +1,7 @@
 import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
+import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
 import { isSame } from "../model/service/spec-equality.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";
@@ -367,6 +368,9 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const { item, container, report } = context;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
+  const anonymousVolumes = (container?.mounts ?? [])
+    .filter(({ volume = "", isWritable }) => isWritable && isAnonymousVolumeName(volume))
+    .map(({ target }) => target);
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,
     ...update,
@@ -378,6 +382,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
     ...(container !== undefined &&
       (container.state === "exited" || container.exitCode !== 0) && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),
+    ...(anonymousVolumes.length > 0 && { anonymousVolumes }),
     ...findReportedNames(context),
   };
 }

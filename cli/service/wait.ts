@@ -7,7 +7,7 @@ import { CliError } from "../error.ts";
 import { createRedrawer } from "../terminal.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Convergence, computeConvergence, type WaitTarget } from "./convergence.ts";
-import { reportKeptImages, warnAboutCachedImages } from "./kept-images.ts";
+import { reportKeptImages } from "./kept-images.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
 import { printReleaseLog } from "./release-log.ts";
 
@@ -82,7 +82,7 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
       if (failedView !== undefined) return reportFailure(context, failedView);
       if (states.every((state) => state === "converged")) {
         if (skipsMonitor) return 0;
-        warnAboutCachedImages(context, views);
+        printTaskWarnings(context, views);
         return reportKeptImages(context, targets) || reportConverged(context, views, isQuiet);
       }
       last = { views, states };
@@ -196,6 +196,22 @@ function createDisplay({ terminal }: Context, isQuiet: boolean): (views: readonl
     } else for (const line of formatProgressChanges(before, views)) terminal.print(`${line}\n`);
     before = views;
   };
+}
+
+/**
+ * Warns about tasks that use a cached image because their pull failed, and about anonymous volumes. Prints each distinct
+ * warning once. The warnings go to stderr, so `--quiet` does not hide them.
+ */
+function printTaskWarnings({ terminal }: Context, views: readonly Convergence[]): void {
+  const warnings = views
+    .flatMap((view) => view.slots)
+    .flatMap(({ name, imageWarning, volumeWarning }) =>
+      [imageWarning, volumeWarning].flatMap((text) => (text === undefined ? [] : [{ name, text }])),
+    );
+  for (const [warning, affected] of Map.groupBy(warnings, ({ text }) => text)) {
+    const more = affected.length > 1 ? ` and ${affected.length - 1} more` : "";
+    terminal.warn(`${escapeLine(`warning: ${affected[0]?.name}${more}: ${warning}`)}\n`);
+  }
 }
 
 function reportConverged({ terminal }: Context, views: readonly Convergence[], isQuiet: boolean): number {

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
@@ -71,6 +72,8 @@ function isForwardTransition(task: Task, { state }: TaskReport): boolean {
   return compareStates(state, task.status.state) > 0;
 }
 
+const maxAnonymousVolumes = 10;
+
 /**
  * Builds the task's new status. It uses the leader's clock instead of the worker's, because delays and time windows
  * must all be computed from the same clock.
@@ -80,6 +83,9 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const { error: _, ...kept } = task.status;
   // Accept at most one host port for each port in the task's spec, so that a node cannot inflate the stored task.
   const boundPorts = hostPorts.slice(0, task.ports.length);
+  const anonymousVolumes = hasNodeVolumes(task.spec)
+    ? report.anonymousVolumes?.slice(0, maxAnonymousVolumes)
+    : undefined;
   return {
     ...kept,
     state,
@@ -90,6 +96,7 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(pid === undefined ? {} : { pid }),
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(boundPorts.length === 0 ? {} : { hostPorts: boundPorts }),
+    ...(anonymousVolumes && { anonymousVolumes }),
     ...(state === "running" || isUnreportedReleaseRun(task, report) ? { runningAt: now } : {}),
   };
 }

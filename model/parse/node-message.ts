@@ -224,6 +224,7 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     pid: count,
     exitCode: keepZero(integer),
     hostPorts: list(boundPort),
+    anonymousVolumes: list(freeText),
     isStarted: flag,
     closedPorts: objectSchema<ClosedPorts>(
       { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag },

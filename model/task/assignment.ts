@@ -275,6 +275,7 @@ export interface TaskReport {
   readonly pid?: number;
   readonly exitCode?: number;
   readonly hostPorts?: readonly PortConfig[];
+  readonly anonymousVolumes?: readonly string[];
   /** See `TaskStatus` for this field and the next two fields. These fields may change while `state` stays the same. */
   readonly isStarted?: boolean;
   readonly hostname?: string;

@@ -138,6 +138,8 @@ export interface TaskStatus {
   readonly exitCode?: number;
   /** The host-mode ports that were actually bound. */
   readonly hostPorts?: readonly PortConfig[];
+  /** The container paths of the anonymous volumes. Stored only for a task that also has named local volumes. */
+  readonly anonymousVolumes?: readonly string[];
   /** Set in the `starting` state when the container is running and the worker is waiting for it to open its ports. */
   readonly isStarted?: boolean;
   /** A starting task waits for these ports. A running task gets no requests from the routes that use them. */

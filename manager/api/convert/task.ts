@@ -17,11 +17,12 @@ interface TaskContext {
   /** Looks up the network of an attachment. */
   readonly networkOf: (id: NetworkId) => Network | undefined;
   readonly ingressOf?: IngressLookup;
+  readonly volumeWarning?: string | undefined;
   readonly now: Instant;
 }
 
 /** Converts a task to Docker's API format. */
-export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskContext): answer.Task {
+export function convertTask(task: Task, { networkOf, ingressOf, volumeWarning, now }: TaskContext): answer.Task {
   const ingress = ingressOf?.(task);
   const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
     const network = networkOf(attachment.networkId);
@@ -40,7 +41,7 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
     Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
     Role: task.release === undefined ? task.canary && "canary" : "release",
     NodeID: task.nodeId,
-    Status: convertStatus(task, now),
+    Status: convertStatus(task, now, volumeWarning),
     DesiredState: getReportedDesiredState(task, now),
     NetworksAttachments: attachments.length === 0 ? undefined : attachments,
     GenericResources: task.genericResources,
@@ -73,7 +74,7 @@ export function getReportedDesiredState(
   return nodeLossPolicy.kind === "replace" && away + nodeLossPolicy.afterMs <= now ? "shutdown" : desiredState;
 }
 
-function convertStatus(task: Task, now: Instant): answer.TaskStatus {
+function convertStatus(task: Task, now: Instant, volumeWarning: string | undefined): answer.TaskStatus {
   const { status } = task;
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
@@ -90,6 +91,7 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
     Message: status.message,
     Err: error ?? (closedPorts && describeClosedPorts(closedPorts)) ?? imageWarning,
     ImageWarning: imageWarning,
+    VolumeWarning: volumeWarning,
     RoutePorts: closedPorts && (closedPorts.isOverdue === true ? "overdue" : "waiting"),
     ContainerStatus: hasContainer
       ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }

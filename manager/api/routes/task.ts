@@ -1,5 +1,8 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
 import { type Task, taskStates } from "../../../model/task/task.ts";
+import { getAnonymousVolumeWarning } from "../../backup/deploy-warnings.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { createIngressLookup } from "../convert/ingress-attachment.ts";
@@ -35,7 +38,14 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
     matches(task, filters);
   const ingressOf = createIngressLookup(view);
   return jsonList([...candidates], (task) =>
-    matchesFilters(task) ? convertTask(task, { networkOf: (id) => view.network(id), ingressOf, now }) : undefined,
+    matchesFilters(task)
+      ? convertTask(task, {
+          networkOf: (id) => view.network(id),
+          ingressOf,
+          volumeWarning: getVolumeWarning(view, task),
+          now,
+        })
+      : undefined,
   );
 }
 
@@ -45,8 +55,19 @@ async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiRespo
   const task = findTask(view, params["id"] ?? "");
   return json(
     200,
-    convertTask(task, { networkOf: (id) => view.network(id), ingressOf: createIngressLookup(view), now }),
+    convertTask(task, {
+      networkOf: (id) => view.network(id),
+      ingressOf: createIngressLookup(view),
+      volumeWarning: getVolumeWarning(view, task),
+      now,
+    }),
   );
+}
+
+function getVolumeWarning(view: View, { serviceId, spec, status }: Task): string | undefined {
+  if (status.anonymousVolumes === undefined || status.state !== "running") return undefined;
+  const service = view.service(serviceId);
+  return service && getAnonymousVolumeWarning(status.anonymousVolumes, spec, getServingService(service).spec);
 }
 
 /** Finds the node and task of a swarm container. */
