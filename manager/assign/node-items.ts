@@ -141,6 +141,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
     meshPool,
     dataPathPort,
     wantedRole,
+    ...(guard.make(node, () => node.spec.Availability) === "drain" && { isDrained: true }),
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
     ...(node.description?.hasImageStore === true && { hasImageStore: true }),

@@ -55,6 +55,7 @@ export class ProxyPart {
     this.part.put({
       kind: "proxySettings",
       trustedProxies: settings?.trustedProxies ?? [],
+      ...(settings?.proxyProtocol === "on" && { expectsProxyProtocol: true }),
       ...(acmeAccount !== undefined && { acmeThumbprint: acmeAccount.thumbprint }),
     });
   }

@@ -39,6 +39,8 @@ export interface SelfItem {
   readonly meshPool: string;
   readonly dataPathPort: number;
   readonly wantedRole: "worker" | "manager";
+  /** Set if the availability of the node is `drain`. The proxy then fails its health check. */
+  readonly isDrained?: true;
   /** The disk usage fraction above which unused images are removed. Set by a node label. */
   readonly imageLimit?: number;
   /**
