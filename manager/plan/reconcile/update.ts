@@ -21,12 +21,6 @@ import {
 } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import {
-  isTooLateToRollBack,
-  listUnreachableTasks,
-  needsUpdateStatus,
-  type UnreachableTask,
-} from "../release/closed-ports.ts";
-import {
   type Action,
   mergeResults,
   noActions,
@@ -35,6 +29,7 @@ import {
   setDesiredStates,
 } from "./action.ts";
 import { getNextRestart } from "./backoff.ts";
+import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type UnreachableTask } from "./closed-ports.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";

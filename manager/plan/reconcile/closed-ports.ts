@@ -7,7 +7,7 @@ import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ClosedPorts } from "../../../model/task/closed-ports.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
-import { isOutdated } from "../reconcile/outdated.ts";
+import { isOutdated } from "./outdated.ts";
 
 /* How a rolling update treats tasks that do not accept connections on the port of a route. */
 

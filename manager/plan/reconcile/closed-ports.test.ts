@@ -6,9 +6,9 @@ import { isLive } from "../../../model/task/task.ts";
 import { summarizeRoutes } from "../../api/ingress/summary.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { Assigner } from "../../assign/assigner.ts";
-import { isUpToDate } from "../reconcile/outdated.ts";
 import { computeItems } from "../scenario/items.ts";
 import { RouteScenario, route } from "../scenario/routes.ts";
+import { isUpToDate } from "./outdated.ts";
 
 class Fixture extends RouteScenario {
   constructor(options = "") {
