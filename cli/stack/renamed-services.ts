@@ -1,6 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
-import { getAllHosts, parseStoredRoutes } from "../../model/http/route.ts";
-import { toServiceSpec } from "../compose/convert/service-spec.ts";
+import { sharesRouteHost } from "../compose/convert/route-urls.ts";
 import type { DeployRequest } from "./apply.ts";
 
 /**
@@ -13,12 +12,5 @@ export function servesUntilReplaced({ Spec }: Service, { stack, compose }: Deplo
   const hasData = (ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
   const hasReservations = Object.values(Resources?.Reservations ?? {}).some(Boolean);
   if (hasData || hasReservations || (Spec.EndpointSpec?.Ports ?? []).length > 0) return false;
-  const hosts = new Set(parseStoredRoutes(Spec.Labels).flatMap(getAllHosts));
-  if (hosts.size === 0) return false;
-  return Object.keys(compose.services ?? {}).some((key) => {
-    const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
-    return parseStoredRoutes(Labels)
-      .flatMap(getAllHosts)
-      .some((host) => hosts.has(host));
-  });
+  return sharesRouteHost(stack, compose, Spec.Labels);
 }
