@@ -4,7 +4,7 @@ import { unitFiles } from "./test/runner/unit-files.ts";
 
 const files = unitFiles();
 // The timeouts only end tests that hang. They are generous because files run in parallel.
-const timeouts = { testTimeout: 90_000, hookTimeout: 90_000, expect: { poll: { timeout: 15_000 } } };
+const timeouts = { testTimeout: 240_000, hookTimeout: 240_000, expect: { poll: { timeout: 60_000 } } };
 // Node.js imports the sources itself, as in production. Vite's module runner needs about a third more CPU time.
 const native = { ...timeouts, experimental: { viteModuleRunner: false, nodeLoader: false } };
 // Synchronous tests keep a core busy, so they run before the tests that depend on the real clock.

@@ -25,4 +25,4 @@ function countFullCollections(setup: string): number {
 
 test("garbage collector tuning reduces the number of full collections", () => {
   expect(countFullCollections("configureGarbageCollector();")).toBeLessThan(countFullCollections("") / 2);
-}, 120_000);
+});

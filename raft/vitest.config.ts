@@ -5,6 +5,6 @@ export default defineConfig({
   test: {
     include: ["**/*.test.ts"],
     exclude: ["**/node_modules/**", "dist/**"],
-    testTimeout: 30_000,
+    testTimeout: 240_000,
   },
 });

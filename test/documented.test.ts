@@ -16,7 +16,7 @@ let helpTexts: ReadonlyMap<string, string>;
 
 beforeAll(async () => {
   helpTexts = await readCliHelp();
-}, 60_000);
+});
 
 test("every `skein` command in the docs exists", () => {
   const mentions = pages.flatMap(({ path, text }) =>

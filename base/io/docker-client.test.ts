@@ -137,6 +137,9 @@ describe("an unresponsive engine", () => {
   });
 
   test("does not time out on an idle event stream", async () => {
+    // The stream has to open within these timeouts, even on a busy host.
+    shortTimeoutEngine.close();
+    shortTimeoutEngine = new DockerEngine(socketPath, { callMs: 2_000 });
     const eventIterator = (await events())[Symbol.asyncIterator]();
     const eventStream = stream;
     ignored = "/info";
@@ -156,14 +159,14 @@ test("caches the engine's info until the engine reloads its configuration", asyn
   await vi.waitFor(async () => {
     await engine.info();
     expect(countInfoRequests()).toBe(2);
-  });
+  }, 60_000);
 });
 
 test("treats a broken network driver connection as a retryable error", async () => {
   offered = "1.41";
   ignored = "/start";
   const start = engine.start("c1");
-  await vi.waitFor(() => expect(requests).toContain("POST /v1.41/containers/c1/start"));
+  await vi.waitFor(() => expect(requests).toContain("POST /v1.41/containers/c1/start"), 60_000);
   pendingResponse.writeHead(500).end(JSON.stringify({ message: `NetworkDriver.Join: ${retryableDriverError}` }));
   await expect(start).rejects.toMatchObject({ kind: "away", message: expect.stringContaining("try again") });
 });
@@ -177,7 +180,7 @@ test("does not apply the request timeout to a stalled image pull", async () => {
     signal: AbortSignal.timeout(20_000),
   });
   pull.catch(() => undefined); // The promise is awaited below.
-  await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
+  await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored), 60_000);
   const pulling = pendingResponse;
   ignored = "/info";
   await expect(shortTimeoutEngine.info()).rejects.toMatchObject({ kind: "away" }); // By now, callMs has elapsed.
@@ -206,7 +209,7 @@ describe("a slow container start", () => {
     controller = new AbortController();
     start = shortTimeoutEngine.start("c1", controller.signal);
     start.catch(() => undefined); // The tests await this promise.
-    await vi.waitFor(() => expect(requests.filter((line) => line === "GET /_ping").length).toBeGreaterThan(3));
+    await vi.waitFor(() => expect(requests.filter((line) => line === "GET /_ping").length).toBeGreaterThan(3), 60_000);
   });
   afterEach(() => shortTimeoutEngine.close());
 
@@ -238,7 +241,7 @@ test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space le
     const request = { registryAuth: undefined, signal: AbortSignal.timeout(20_000) };
     const pull = engine.pull("app:1", request);
     pull.catch(() => undefined); // The promise is awaited below.
-    await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
+    await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored), 60_000);
     pendingResponse.end(`{"status":"Pulling"}\n${line}\n`);
     await expect(pull).rejects.toMatchObject({ kind: "refused", message: "no space left" });
   },

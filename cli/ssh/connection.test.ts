@@ -7,7 +7,6 @@ import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { SshConnection } from "./connection.ts";
 import { TestSshServer } from "./test/server.ts";
 
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 const server = new TestSshServer();
 const connections: SshConnection[] = [];
 const waitForNoClients = (): Promise<void> =>

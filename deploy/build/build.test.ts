@@ -26,7 +26,7 @@ beforeAll(async () => {
   await run([process.execPath, join(sources, "deploy/build/main.ts")]);
   cpSync(join(sources, "dist/skein"), built, { recursive: true });
   rmSync(sources, { recursive: true });
-}, 120_000);
+});
 
 afterAll(() => rmSync(directory, { recursive: true }));
 

@@ -78,7 +78,7 @@ function runAt(host: string, ...argv: readonly string[]): Promise<CommandOutput>
     PATH: `${endpoint.directory}:${dirname(docker)}:/usr/bin:/bin`,
   };
   return new Promise((resolve) => {
-    execFile(docker, argv, { env, timeout: 20_000 }, (error, out, err) => {
+    execFile(docker, argv, { env, timeout: 90_000 }, (error, out, err) => {
       resolve({ code: typeof error?.code === "number" ? error.code : Number(error !== null), out, err });
     });
   });

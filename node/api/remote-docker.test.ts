@@ -31,7 +31,7 @@ function start({ directory }: ClientFiles, ...argv: readonly string[]): ChildPro
     DOCKER_CERT_PATH: directory,
     HOME: directory,
   };
-  return spawn(docker, argv, { env, timeout: 20_000 });
+  return spawn(docker, argv, { env, timeout: 90_000 });
 }
 
 async function waitForExit(child: ChildProcess, input = ""): Promise<CommandResult> {

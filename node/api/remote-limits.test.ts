@@ -55,7 +55,8 @@ test("limits connections per caller without affecting other callers", async () =
   expect(await sendRequest(fourth, "skein_2")).toContain("200 OK");
   const freed = once(first.end(), "close");
   await freed;
-  await vi.waitFor(async () =>
-    expect(await sendRequest(connect({ host: "127.0.0.1", port }), "skein_1")).toContain("200 OK"),
+  await vi.waitFor(
+    async () => expect(await sendRequest(connect({ host: "127.0.0.1", port }), "skein_1")).toContain("200 OK"),
+    60_000,
   );
 });

@@ -102,7 +102,7 @@ const join = (remote: string) =>
     availability: "active",
     dataPathAddress: "127.0.0.1",
     description: undefined,
-    signal: AbortSignal.timeout(2_000),
+    signal: AbortSignal.timeout(60_000),
   });
 
 test("fetches the root CA and requests the certificate on the same connection", async () => {

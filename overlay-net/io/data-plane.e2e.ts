@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { until } from "../../deploy/tools/until.ts";
+import { waitTimeoutMs } from "../../test/e2e/timeouts.ts";
 import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-cluster.ts";
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 
@@ -114,7 +115,7 @@ test("serves published UDP ports", async () => {
       setTimeout(() => socket.close(), 5000).unref();
     }
     process.on("exit", () => console.log(answers.join("\\n")));`;
-  const responses = await until({ what: "UDP answers", timeoutMs: 20_000 }, async () => {
+  const responses = await until({ what: "UDP answers", timeoutMs: waitTimeoutMs }, async () => {
     const output = await cluster.lab.exec("client", ["node", "-e", udpClientScript]);
     const lines = splitLines(output.stdout.trim());
     return new Set(lines).size === 2 && lines.length === 20 ? lines : undefined;
@@ -179,7 +180,7 @@ test("sends a task's external DNS queries to its custom nameservers", async () =
     socket.bind(53);`;
   await cluster.lab.exec("client", ["sh", "-c", 'setsid node -e "$0" >/dev/null 2>&1 </dev/null &', server]);
   const lookup = (name: string): Promise<string> => cluster.inTask("named", `nslookup -type=a ${name} || :`);
-  await until({ what: "an answer from the task's own nameserver", timeoutMs: 15_000 }, async () =>
+  await until({ what: "an answer from the task's own nameserver", timeoutMs: waitTimeoutMs }, async () =>
     parseAddresses(await lookup("intern.example")).includes(hostAddresses.w1),
   );
   expect(parseAddresses(await lookup("web"))).toEqual(["10.0.1.100"]);
@@ -198,7 +199,7 @@ test("resolves names over TCP", async () => {
 test("masquerades outbound traffic and blocks it for tasks on internal networks", async () => {
   const server = `require("net").createServer((socket) => socket.end(socket.remoteAddress)).listen(9000, "0.0.0.0")`;
   await cluster.lab.exec("client", ["sh", "-c", 'setsid node -e "$0" >/dev/null 2>&1 </dev/null &', server]);
-  const seen = await until({ what: "an answer from outside", timeoutMs: 15_000 }, async () => {
+  const seen = await until({ what: "an answer from outside", timeoutMs: waitTimeoutMs }, async () => {
     const answer = await cluster.inTask("rr1", `nc -w 2 ${client} 9000 2>&1 </dev/null || :`);
     return answer.includes("can't connect") ? undefined : answer;
   });
@@ -209,9 +210,14 @@ test("masquerades outbound traffic and blocks it for tasks on internal networks"
 });
 
 test("refuses connections immediately when a service has no ready tasks", async () => {
-  const start = performance.now();
+  const countResentSyns = async (): Promise<string | undefined> => {
+    const [names = "", values = ""] = splitLines(await cluster.inTask("rr1", "grep ^TcpExt: /proc/net/netstat"));
+    return values.split(" ")[names.split(" ").indexOf("TCPSynRetrans")];
+  };
+  const before = await countResentSyns();
+  expect(before).toMatch(/^\d+$/);
   expect(await cluster.inTask("rr1", "nc -w 5 idle 80 2>&1 </dev/null || :")).toContain("refused");
-  expect(performance.now() - start).toBeLessThan(2_500);
+  expect(await countResentSyns()).toBe(before);
 });
 
 test("updates every load balancer when a task becomes ready or unready", async () => {
@@ -228,7 +234,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   }
   await cluster.apply(base);
   // New backends are added after a short delay, so that tasks that start together are added in one batch.
-  await until({ what: "both tasks to receive requests again", timeoutMs: 10_000 }, async () => {
+  await until({ what: "both tasks to receive requests again", timeoutMs: waitTimeoutMs }, async () => {
     const servers = splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 30))).map(getServer);
     return tally(servers).join() === "web1,web2";
   });
@@ -271,21 +277,20 @@ test("drops no requests when the node agents restart under load", async () => {
   const loop = `until [ -e /stop ]; do x=$(${requestCommand("web", 80, 1)}); echo "got $x" >>/answers; done`;
   const named = cluster.inTask("rr1", `rm -f /stop; : >/answers; ${loop}`);
   const answered = (count: number): Promise<string[]> =>
-    until({ what: `${count} answers by name`, timeoutMs: 30_000 }, async () => {
+    until({ what: `${count} answers by name`, timeoutMs: waitTimeoutMs }, async () => {
       const lines = splitLines(await cluster.inTask("rr1", "cat /answers || :"));
       return lines.length >= count && lines;
     });
-  await answered(1);
+  await Promise.all([answered(1), load.waitForRequests(3)]);
   for (const host of hosts) {
     if (host === "w3") expect(await cluster.agent(host).send({ kind: "stop" })).not.toHaveProperty("error");
     else await cluster.agent(host).kill();
     if (host === "w2") await cluster.onHost(host, `rm ${cluster.lab.host(host).stateDirectory}/skein/network/*.json`);
     await cluster.startAgent(host);
     await cluster.apply(base, [host]);
+    await load.waitForRequests(9);
   }
-  const { requests, failures } = await load.stop();
-  expect(requests).toBeGreaterThan(20);
-  expect(failures).toBe(0);
+  expect(tally(await load.stop())).toEqual(["0"]);
   const responses = await answered(31);
   await cluster.inTask("rr1", "touch /stop");
   await named;
@@ -297,7 +302,7 @@ test("drops no requests when the node agents restart under load", async () => {
   expect(tally(splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 10))).map(getServer))).toEqual([
     "web1",
   ]);
-  await until({ what: "containers with lost records to be updated too", timeoutMs: 20_000 }, async () => {
+  await until({ what: "containers with lost records to be updated too", timeoutMs: waitTimeoutMs }, async () => {
     const servers = splitLines(await cluster.inTask("rr2", requestCommand("web", 80, 10))).map(getServer);
     return tally(servers).join() === "web1";
   });
@@ -306,7 +311,7 @@ test("drops no requests when the node agents restart under load", async () => {
 
 test("restores rules that a firewall flushed", async () => {
   await cluster.onHost("w3", "nft flush ruleset");
-  await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
+  await until({ what: "the published port to answer again", timeoutMs: waitTimeoutMs }, async () =>
     (await cluster.onHost("client", requestCommand(hostAddresses.w3, web, 1))).startsWith("web"),
   );
 });
@@ -314,7 +319,7 @@ test("restores rules that a firewall flushed", async () => {
 test("restores routes that a network manager removed", async () => {
   await cluster.onHost("w2", "while ip rule del pref 5080; do :; done; ip link set mesh0 down");
   await cluster.onHost("w3", "ip link set mesh0 down");
-  await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
+  await until({ what: "the published port to answer again", timeoutMs: waitTimeoutMs }, async () =>
     (await cluster.onHost("client", requestCommand(hostAddresses.w3, web, 1))).startsWith("web2"),
   );
 });
@@ -367,7 +372,7 @@ test("resolves external names when the only working nameserver is slow", async (
     listen("127.0.0.5", 5, 0);
     listen("127.0.0.6", 0, 3000);`;
   await cluster.lab.exec("w1", ["sh", "-c", 'setsid node -e "$0" >/dev/null 2>&1 </dev/null &', servers]);
-  await until({ what: "the nameservers", timeoutMs: 15_000 }, async () =>
+  await until({ what: "the nameservers", timeoutMs: waitTimeoutMs }, async () =>
     (await cluster.onHost("w1", "netstat -lnu")).includes("127.0.0.6:53"),
   );
   await cluster.onHost("w1", "printf 'nameserver 127.0.0.5 # refuses\\nnameserver\\t127.0.0.6\\n' >/etc/resolv.conf");
@@ -427,19 +432,25 @@ function parseAddresses(output: string): string[] {
   return tally(found);
 }
 
-/** Sends requests from the client to all nodes in turn, until stopped. */
+/** Sends requests from the client to all nodes in turn, until stopped. `stop` returns curl's exit codes. */
 function startLoad() {
   const targets = Object.values(hostAddresses).join(" ");
-  const script = `rm -f /run/stop; n=0; bad=0
-    while [ ! -e /run/stop ]; do for host in ${targets}; do
-      curl -s -m 2 -o /dev/null http://$host:${web}/cgi-bin/who || bad=$((bad+1)); n=$((n+1))
-    done; done; echo $n $bad`;
+  // The kernel accepts connections however busy the task is, so only the timeout for connecting is short.
+  const script = `until [ -e /run/stop ]; do for host in ${targets}; do
+    curl -s --connect-timeout 2 -m 30 -o /dev/null http://$host:${web}/cgi-bin/who; echo $? >>/run/codes
+  done; done`;
   const running = cluster.onHost("client", script);
+  const readCodes = async (): Promise<string[]> => splitLines(await cluster.onHost("client", "cat /run/codes"));
   return {
+    async waitForRequests(count: number) {
+      const goal = (await readCodes()).length + count;
+      const options = { what: `${count} more requests`, timeoutMs: waitTimeoutMs };
+      await until(options, async () => (await readCodes()).length >= goal);
+    },
     async stop() {
       await cluster.onHost("client", "touch /run/stop");
-      const [requests = 0, failures = 0] = (await running).split(" ").map(Number);
-      return { requests, failures };
+      await running;
+      return await readCodes();
     },
   };
 }

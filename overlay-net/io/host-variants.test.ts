@@ -5,7 +5,7 @@ import { getNextHop6 } from "../ipam/dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
 const isRoot = process.getuid?.() === 0;
-const pollOptions = { timeout: 15_000 };
+const pollOptions = { timeout: 60_000 };
 
 /** Listens on port 53 of all addresses, as dnsmasq does. Responds with bytes that are not a valid DNS message. */
 const dnsServer = `
@@ -18,7 +18,7 @@ describe.runIf(isRoot).each([
     nftables: "nftables 0.9.8, which uses no kernel features newer than Linux 5.10",
     env: () => prepareOlderNftables(),
   },
-])("with $nftables", { timeout: 120_000 }, ({ env }) => {
+])("with $nftables", ({ env }) => {
   let cluster: NamespaceCluster;
   beforeAll(async () => {
     const prepare = ({ at }: NamespaceCluster) => at.node1.serve([process.execPath, "-e", dnsServer]);
@@ -122,7 +122,7 @@ describe.runIf(isRoot).each([
   });
 });
 
-describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { timeout: 120_000 }, () => {
+describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", () => {
   const publicAddress = "10.99.77.2";
   const peers = { 2: { dataPathAddress: publicAddress, sourceAddresses: ["10.99.2.2"] } };
   let cluster: NamespaceCluster;

@@ -143,7 +143,7 @@ export class TestCluster {
   }
 
   /** Waits until a majority of the members follows one leader, and returns that leader. */
-  async leader(deadlineMs = 30_000): Promise<TestMember> {
+  async leader(deadlineMs = 60_000): Promise<TestMember> {
     const find = (): TestMember | undefined => {
       const running = this.members.filter((member) => member.node !== undefined);
       return running.find((member) => {
@@ -169,12 +169,12 @@ export class TestCluster {
 }
 
 /** Waits until a member's status satisfies a condition. */
-export function until(node: RaftNode, condition: (status: RaftStatus) => boolean, deadlineMs = 30_000): Promise<void> {
+export function until(node: RaftNode, condition: (status: RaftStatus) => boolean, deadlineMs = 60_000): Promise<void> {
   return eventually(() => condition(node.status()), "the expected status", deadlineMs);
 }
 
 /** Polls the condition every 2 ms, to keep tests fast. */
-export function eventually(condition: () => boolean, description: string, deadlineMs = 10_000): Promise<void> {
+export function eventually(condition: () => boolean, description: string, deadlineMs = 60_000): Promise<void> {
   const deadline = performance.now() + deadlineMs;
   return new Promise((resolve, reject) => {
     const check = (): void => {

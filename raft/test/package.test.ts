@@ -82,7 +82,7 @@ test("runs the README's counter example from the `npm pack` output", async () =>
   await writeFile(join(project, "main.ts"), main);
   const { stdout } = await run(process.execPath, ["main.ts"], { cwd: project, env: {}, timeout: buildDeadlineMs });
   expect(stdout).toBe("42,42,42 function,16,true,true\n");
-}, 120_000);
+});
 
 /** The values that each entry point exported in 6b3cf54. Programs depend on them, so never remove or rename one. */
 const releasedExports = {
@@ -145,7 +145,7 @@ test("type-checks the published .d.ts files in strict mode without the package's
     (error: { readonly stdout: string }) => error.stdout,
   );
   expect(outcome).toBe("no errors");
-}, 120_000);
+});
 
 test("packs the required files and nothing else", async () => {
   const installed = join(project, "node_modules", "raft-ts");

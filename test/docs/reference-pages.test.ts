@@ -24,7 +24,7 @@ test("docs/reference/cli.md matches the help texts (regenerate it with `vitest -
     ...sections,
   ];
   await expect(`${page.join("\n\n")}\n`).toMatchFileSnapshot(`${root}/docs/reference/cli.md`);
-}, 60_000);
+});
 
 test("docs/reference/skeind.md matches the help text (regenerate it with `vitest --update`)", async () => {
   const page = [

@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
+import { timeouts } from "./timeouts.ts";
 
 /** Short cluster tests on several versions of Docker Engine. The files run one at a time in a shared lab. */
 export default defineConfig({
@@ -8,8 +9,7 @@ export default defineConfig({
     include: ["test/e2e/newer-engine/*.e2e.ts"],
     env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2enewer" },
     fileParallelism: false,
-    testTimeout: 120_000,
-    hookTimeout: 180_000,
+    ...timeouts,
     reporters: ["verbose", ...summaryReporters()],
   },
 });

@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
+import { timeouts } from "./timeouts.ts";
 
 /** Tests a cluster that starts on an older version, in a separate lab. */
 export default defineConfig({
@@ -7,8 +8,7 @@ export default defineConfig({
     root: new URL("../../", import.meta.url).pathname,
     include: ["test/e2e/upgrade/*.e2e.ts"],
     env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2eupgrade" },
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
+    ...timeouts,
     reporters: ["verbose", ...summaryReporters()],
   },
 });

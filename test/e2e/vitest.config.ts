@@ -2,6 +2,7 @@ import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { summaryReporters } from "../runner/reporters.ts";
 import { sharedLabFiles } from "./files.ts";
+import { timeouts } from "./timeouts.ts";
 
 /** Runs the files in the order in which files.ts lists them. */
 class InListedOrder extends BaseSequencer {
@@ -23,8 +24,7 @@ export default defineConfig({
     fileParallelism: false,
     maxWorkers: 1,
     isolate: false,
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
+    ...timeouts,
     sequence: { sequencer: InListedOrder },
     reporters: ["verbose", ...summaryReporters()],
   },

@@ -1,5 +1,6 @@
 import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
+import { timeouts } from "./timeouts.ts";
 
 /** Tests the worker on a real Docker Engine. */
 export default defineConfig({
@@ -8,8 +9,7 @@ export default defineConfig({
     include: ["worker/**/*.e2e.ts"],
     globalSetup: ["test/e2e/worker-setup.ts"],
     fileParallelism: false,
-    testTimeout: 90_000,
-    hookTimeout: 90_000,
+    ...timeouts,
     reporters: [...configDefaults.reporters, ...summaryReporters()],
   },
 });

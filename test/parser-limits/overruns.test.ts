@@ -7,7 +7,7 @@ test("kills and reports a parser that hangs, then continues with the remaining p
     { name: "strict", length: 1, parse: (text) => { if (text === "\\t") throw new Error("no tabs"); } },
   ];`;
   const found = await findOverruns(new URL(`data:text/javascript,${encodeURIComponent(table)}`), {
-    cpuMs: 500,
+    cpuMs: 3_000, // Starting Node.js also counts toward this limit.
     memoryMb: 512,
   });
   expect(found).toEqual([

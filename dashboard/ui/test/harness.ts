@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import type { Browser, Locator, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, expect } from "vitest";
 import { startBrowser } from "./browser.ts";
 import { buildUi, MemoryCluster } from "./memory-cluster.ts";
 import { DashboardUser } from "./user.ts";
@@ -17,7 +17,6 @@ export let user: DashboardUser;
 /** Gives each test an empty cluster and a new page, and fails the test on uncaught errors and CSP violations. */
 export function setUpDashboardTests(): void {
   const errors: string[] = [];
-  vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
   beforeAll(async () => {
     [pages, browser] = await Promise.all([buildUi(), startBrowser()]);
@@ -25,6 +24,7 @@ export function setUpDashboardTests(): void {
   beforeEach(async () => {
     cluster = await MemoryCluster.start(pages);
     page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+    page.setDefaultTimeout(60_000);
     user = new DashboardUser(page);
     page.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
     page.on("pageerror", ({ message }) => errors.push(message));

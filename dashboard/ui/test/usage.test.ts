@@ -37,7 +37,7 @@ beforeAll(async () => {
     await cluster.stop();
     rmSync(pages, { recursive: true });
   };
-}, 120_000);
+});
 
 const open = (path: string) => page.goto(new URL(path, page.url()).href);
 
@@ -79,7 +79,7 @@ test("redraws a chart in the theme that the user selects", async () => {
   const drawn = await page.locator("canvas").first().elementHandle();
   await page.getByRole("button", { name: "Theme" }).click();
   expect(await page.evaluate(() => getComputedStyle(document.body).color)).toMatch(/^rgb\(\d\d,/);
-  await page.waitForFunction((canvas) => !canvas?.isConnected, drawn, { timeout: 15_000 });
+  await page.waitForFunction((canvas) => !canvas?.isConnected, drawn);
   await page.evaluate(() => localStorage.removeItem("theme"));
 });
 
@@ -121,7 +121,7 @@ test("a terminal is keyboard accessible and can reconnect", async () => {
   await page.getByText("docker exec -it dead sh").waitFor();
   await sockets[0]?.close();
   await page.getByRole("button", { name: "Reconnect" }).click();
-  await expect.poll(() => sockets[1]?.url(), { timeout: 15_000 }).toContain("session2");
+  await expect.poll(() => sockets[1]?.url()).toContain("session2");
   expect(await page.title()).toBe("web.1 · Skein");
   await expectUsable();
 });

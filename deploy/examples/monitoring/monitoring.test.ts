@@ -95,7 +95,7 @@ beforeAll(async () => {
     start("remote", await createTlsConfig(endpoint, text)),
   ]);
   prometheus = { local, remote };
-}, 60_000);
+});
 afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
@@ -143,12 +143,12 @@ test.each(queries)("a Grafana panel's query returns data (%s, %s)", async (_, __
     .replaceAll("$__rate_interval", "1m")
     .replaceAll("$service", "web")
     .replaceAll("$node", "m1");
-  await until({ what: filled, timeoutMs: 20_000 }, async () => (await prometheus.local.count(filled)) > 0);
+  await until({ what: filled, timeoutMs: 90_000 }, async () => (await prometheus.local.count(filled)) > 0);
 });
 
 test("the Grafana dashboard's service selector includes a service that has no running tasks", async () => {
   const [, , query] = queries.find(([, title]) => title === "$service") ?? [];
-  await until({ what: "services", timeoutMs: 20_000 }, async () => (await prometheus.local.count(`${query}`)) > 0);
+  await until({ what: "services", timeoutMs: 90_000 }, async () => (await prometheus.local.count(`${query}`)) > 0);
   expect(
     await prometheus.local.count(
       `count by (service) (${query}) and on (service) skein_service_tasks_desired{service="broken"}`,

@@ -6,15 +6,15 @@ client=${REMOTE_ADDR#[}
 client=${client#::ffff:}
 client=${client%]}
 
-# Waits at most three seconds for Redis, whether DNS fails, the connection is refused or Redis hangs. A lost DNS query
-# is retried after one second.
+# Waits at most six seconds for Redis, whether DNS fails, the connection is refused or Redis hangs. A lost DNS query
+# is retried every second for five seconds, which bridges a restart of skeind.
 pipe=/dev/shm/counter.$$
 mkfifo "$pipe"
 exec 3<>"$pipe" 4<"$pipe" # Opened for reading and writing first, because opening only one end blocks until the other is open.
 rm "$pipe"
-printf 'INCR visits\r\n' | nc -w 3 "${REDIS_HOST:-redis}" 6379 >&3 2>/dev/null 4<&- &
+printf 'INCR visits\r\n' | nc -w 6 "${REDIS_HOST:-redis}" 6379 >&3 2>/dev/null 4<&- &
 exec 3>&- # Leaves nc as the only writer, so that the reply ends when nc does.
-read -r -t 3 reply <&4
+read -r -t 6 reply <&4
 kill "$!" 2>/dev/null
 count=$(echo "${reply#:}" | tr -dc 0-9)
 [ "${reply%"${reply#:}"}" = : ] || count="counter unavailable"

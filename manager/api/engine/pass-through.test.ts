@@ -205,7 +205,7 @@ describe("clients that disconnect during the container lookup", () => {
     };
     await requested.promise;
     await endpoint.get("/images/json");
-    await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0));
+    await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0), 60_000);
   });
 
   test("neither responds nor reports an error after the client disconnects", async () => {

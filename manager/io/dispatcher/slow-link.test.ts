@@ -15,7 +15,6 @@ import { createCredentials, startManager } from "../test/single-manager.ts";
 
 /* Runs the real leader and a real worker session, with large messages from the worker over a 1 Mbit/s link. */
 
-vi.setConfig({ testTimeout: 60_000 });
 const nodeId = asId<"node">("w1");
 
 async function connect(more: Partial<SessionOptions>) {
@@ -52,7 +51,7 @@ async function connect(more: Partial<SessionOptions>) {
     link.close();
     await close();
   });
-  await vi.waitFor(() => expect(assignments.has("self")).toBe(true), { timeout: 30_000 });
+  await vi.waitFor(() => expect(assignments.has("self")).toBe(true), { timeout: 60_000 });
   return { manager, leader: manager.leading(), link, session, warnings };
 }
 
@@ -60,9 +59,9 @@ test("keeps the session open during a large reply", async () => {
   const text = "a".repeat(600_000);
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
   const reply = leader.queryClientOf(nodeId)?.sendQuery("large", null, AbortSignal.timeout(30_000));
-  await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 10_000 });
+  await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 60_000 });
   session.updateDescription({ pathMtu: 1_400 });
-  await vi.waitFor(() => expect(leader.view().node(nodeId)?.description?.pathMtu).toBe(1_400), { timeout: 10_000 });
+  await vi.waitFor(() => expect(leader.view().node(nodeId)?.description?.pathMtu).toBe(1_400), { timeout: 60_000 });
   expect(link.inward.deliveredBytes).toBeLessThan(text.length);
   expect((await reply) === text).toBe(true);
   expect(warnings).toEqual([]);
@@ -94,7 +93,7 @@ test("keeps the session open while a tunnel saturates the link in both direction
   });
   const engine = manager.engineOf(nodeId).on("error", () => undefined);
   engine.on("data", (part: Buffer) => (received.byManager += part.length)).write(Buffer.alloc(bytes));
-  await vi.waitFor(() => expect(received).toEqual({ byNode: bytes, byManager: bytes }), { timeout: 30_000 });
+  await vi.waitFor(() => expect(received).toEqual({ byNode: bytes, byManager: bytes }), { timeout: 60_000 });
   expect(leader.view().node(nodeId)?.status.state).toBe("ready");
   expect(warnings).toEqual([]);
 });

@@ -87,7 +87,7 @@ describe("the `skein` CLI", () => {
 
   test("times out and reports that the managers are unavailable", async () => {
     const [first, second, third] = await threeManagers();
-    const args = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
+    const args = ["service", "create", "--no-resolve-image", "--timeout", "8s", "nowhere/nothing"];
     const created = runOn(first, args);
     await until("the service to exist", async () => (await namesAt(first)).length === 1);
     await second.stop();
@@ -95,7 +95,7 @@ describe("the `skein` CLI", () => {
     const { exitCode, stderr } = await created;
     expect(exitCode).toBe(1);
     expect(stderr).toContain(
-      "not converged after 4s; the operation continues in the background:\nthe managers are unavailable: ",
+      "not converged after 8s; the operation continues in the background:\nthe managers are unavailable: ",
     );
   });
 

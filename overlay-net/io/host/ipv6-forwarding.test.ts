@@ -27,7 +27,7 @@ out.sendto(struct.pack("!B5xH8x", 134, ${seconds}), ("ff02::1", 0, 0, s.if_namet
   return defaultRoute();
 }
 
-describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", { timeout: 60_000 }, () => {
+describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", () => {
   beforeEach(() => {
     for (const name of [host, router]) execFileSync("ip", ["netns", "add", name]);
   });
@@ -39,12 +39,12 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
   test("keeps the default route from router advertisements, and keeps accepting new advertisements", async () => {
     sh(host, `ip link add eth0 up type veth peer eth0 netns ${router}`);
     sh(router, "ip link set eth0 addrgenmode none; ip link set eth0 up; ip addr add fe80::1/64 dev eth0 nodad");
-    await expect.poll(() => advertise(600), { timeout: 20_000 }).toContain("via fe80::1");
+    await expect.poll(() => advertise(600)).toContain("via fe80::1");
     onHost((forwarding) => forwarding.enable());
     expect(sh(host, `cat ${all}`)).toBe("1");
     expect(defaultRoute()).toContain("via fe80::1");
     expect(sh(host, "cd /proc/sys/net/ipv6/conf/eth0; cat accept_ra forwarding")).toBe("1\n0");
-    await expect.poll(() => advertise(0), { timeout: 20_000 }).toBe("");
+    await expect.poll(() => advertise(0)).toBe("");
     onHost((forwarding) => forwarding.release());
     expect(sh(host, `cat ${all}`)).toBe("0");
   });

@@ -75,7 +75,7 @@ describe.runIf(process.getuid?.() === 0).each([
   });
 
   test("detects the path MTU behind a router", async () => {
-    await expect.poll(() => measure(), { timeout: 20_000 }).toBe(9_000); // New links take a moment to come up.
+    await expect.poll(() => measure()).toBe(9_000); // New links take a moment to come up.
     on(router, "ip link set to2 mtu 1420");
     expect(await measure()).toBe(1_420);
     on(router, "ip link set to2 mtu 9000");

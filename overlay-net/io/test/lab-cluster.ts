@@ -218,7 +218,7 @@ export class LabCluster {
   async boot(host: HostName): Promise<void> {
     const start = (): Promise<void> => this.lab.start(host);
     const booted = start().catch(start); // Retry once. The lab looks up daemons by process name, and a daemon that has just started may not have set its name yet.
-    await until({ what: `${host} to power on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
+    await until({ what: `${host} to power on`, timeoutMs: 60_000, everyMs: 10 }, async () => {
       try {
         return (await this.lab.exec(host, ["test", "-d", "/run/docker/plugins"])).code === 0;
       } catch {

@@ -44,7 +44,7 @@ export async function startUdpClient(
   return {
     async answeredBy(name) {
       const what = `${name} to respond to ${task ?? "the external client"}`;
-      await until({ what, timeoutMs: 15_000 }, async () => (await cluster.onHost(host, `cat ${file}`)) === name);
+      await until({ what, timeoutMs: 60_000 }, async () => (await cluster.onHost(host, `cat ${file}`)) === name);
     },
     async stop() {
       await cluster.onHost(host, `kill ${pid}; rm ${file}`);

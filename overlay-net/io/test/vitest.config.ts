@@ -1,4 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
+import { timeouts } from "../../../test/e2e/timeouts.ts";
 import { summaryReporters } from "../../../test/runner/reporters.ts";
 
 /** Data plane tests with real engines. Run as root: `npx vitest run --config overlay-net/io/test/vitest.config.ts`. */
@@ -7,8 +8,7 @@ export default defineConfig({
     root: new URL("../../../", import.meta.url).pathname,
     include: ["overlay-net/io/*.e2e.ts"],
     fileParallelism: false,
-    testTimeout: 90_000,
-    hookTimeout: 120_000,
+    ...timeouts,
     reporters: [...configDefaults.reporters, ...summaryReporters()],
   },
 });

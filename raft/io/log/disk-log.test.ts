@@ -189,7 +189,7 @@ test("records that the last write is durable when the log becomes idle", async (
     const offsets = frameOffsets(await readFile(join(directory, name)));
     expect(offsets).toHaveLength(4);
     return offsets;
-  });
+  }, 60_000);
   const copy = await copyAsCrashed();
   await flip(join(copy, name), (frames[2] ?? 0) - 20);
   await expect(open({ at: copy })).rejects.toBeInstanceOf(DamagedError);
@@ -248,10 +248,10 @@ test('delays an "after-sending" write until the next event loop iteration', asyn
   setImmediate(() => order.push(`round, ${writes() - before} writes`));
   save(1, "after-sending");
   await new Promise(setImmediate); // `waitFor` advances the fake timers.
-  await vi.waitFor(() => expect(order).toEqual(["round, 0 writes", "saved 1"]));
+  await vi.waitFor(() => expect(order).toEqual(["round, 0 writes", "saved 1"]), 60_000);
   save(2, "after-sending");
   save(3, "now");
-  await vi.waitFor(() => expect(order.slice(2)).toEqual(["saved 2", "saved 3"]));
+  await vi.waitFor(() => expect(order.slice(2)).toEqual(["saved 2", "saved 3"]), 60_000);
   save(4, "after-sending");
   await log.close();
   expect(order.slice(4)).toEqual(["saved 4"]);
@@ -276,7 +276,7 @@ test('defers a "with-next" write until the next write or an idle timeout', async
   know(2);
   vi.runAllTimers();
   vi.useRealTimers();
-  await vi.waitFor(() => expect(done).toEqual([1, 2]));
+  await vi.waitFor(() => expect(done).toEqual([1, 2]), 60_000);
   know(3);
   await log.close();
   expect(done).toEqual([1, 2, 3]);
@@ -299,7 +299,7 @@ test("confirms no more writes after an fdatasync fails", async () => {
       saved = true;
     },
   });
-  await vi.waitFor(() => expect(errors).toHaveLength(1));
+  await vi.waitFor(() => expect(errors).toHaveLength(1), 60_000);
   expect(errors[0]?.message).toContain("EIO");
   expect(saved).toBe(false);
   await log.close();

@@ -10,7 +10,6 @@ test.each([
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
   "does not send any data twice over a 1 Mbit/s link (using $by)",
-  { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];
     const cluster = await TestCluster.create(async (_id, address) => {

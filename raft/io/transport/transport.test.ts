@@ -172,7 +172,7 @@ test("keeps committing while one of three members is stalled and its messages pi
   for (let at = 0; at < 24; at += 1) await leader.running.propose(data);
   expect(leader.running.status()).toMatchObject({ role: "leader", leaderId: leader.id });
   proxies[2]?.thaw();
-  await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up", 30_000);
+  await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up");
 });
 
 test("keeps retrying when the wrong member responds at a peer's address", async () => {

@@ -42,6 +42,8 @@ export interface Report {
 type CounterName = "rounds" | "kills" | "restarts" | "stops" | "cuts" | "resets" | "changes";
 
 const progressDeadlineMs = 60_000;
+/** A shorter history would prove little, so a slow host runs additional rounds. */
+const minSuccessfulOperations = 100;
 /** The number of rounds between two member replacements. */
 const roundsPerChange = 6;
 
@@ -75,7 +77,9 @@ class Campaign {
     let final: Dump | undefined;
     try {
       await this.#waitForProgress();
-      while (this.#counts.kills < this.#options.kills && problems.length === 0) await this.#round();
+      const isComplete = (): boolean =>
+        this.#counts.kills >= this.#options.kills && this.#history.counts.ok > minSuccessfulOperations;
+      while (!isComplete() && problems.length === 0) await this.#round();
       stop.abort();
       await Promise.all(clients);
       this.#history.endGap();

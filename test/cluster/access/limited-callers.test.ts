@@ -71,7 +71,7 @@ beforeAll(async () => {
     await api.listen(join(cluster.directory, name), () => caller);
     apis.push(api);
   }
-}, 30_000);
+});
 afterAll(async () => {
   for (const api of apis) await api.close();
   await engine?.close();

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
 import { createApi as createClient } from "../../../cli/api/client.ts";
 import { run } from "../../../cli/run.ts";
@@ -13,7 +13,6 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import { sendRequest, TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 /** Simulates port 5432 of every container. It responds only after the client has half-closed the connection. */
 const echo = createServer({ allowHalfOpen: true }, (socket) => {
   const chunks: Buffer[] = [];

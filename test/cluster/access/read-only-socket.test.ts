@@ -42,7 +42,7 @@ beforeAll(async () => {
     await api.listen(join(cluster.directory, `${name}.view`), () => readOnlyCaller);
     nodes.set(name, { machine: testNode, engine, api });
   }
-}, 30_000);
+});
 afterAll(async () => {
   for (const { api, engine } of nodes.values()) await Promise.all([api.close(), engine.close()]);
   await cluster?.close();

@@ -21,7 +21,7 @@ beforeAll(async () => {
   manager = await cluster.start("m1");
   await engine.listen(manager.engineSocket);
   expect((await manager.request("POST", "/swarm/init", {})).status).toBe(200);
-}, 60_000);
+});
 afterAll(async () => {
   await engine.close();
   await cluster.close();
@@ -278,4 +278,4 @@ test("manages a service that has the maximum number of ports", async () => {
   }
   expect((await manager.request("DELETE", `/services/${id}`)).status).toBe(200);
   expect(cluster.logs).not.toMatch(/set aside|FATAL/);
-}, 120_000);
+});

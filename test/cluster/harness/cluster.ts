@@ -201,12 +201,12 @@ function recordLeaders(start: StartWorker, announcedLeaders: string[]): StartWor
   };
 }
 
-/** Polls until `check` returns a value. Throws after 45 seconds, with `description` in the message. */
+/** Polls until `check` returns a value. Throws after 90 seconds, with `description` in the message. */
 export async function until<Value>(
   description: string,
   check: () => Promise<Value | undefined | false>,
 ): Promise<Value> {
-  const deadline = AbortSignal.timeout(45_000);
+  const deadline = AbortSignal.timeout(90_000);
   const pollMs = 20;
   for (;;) {
     const value = await check();

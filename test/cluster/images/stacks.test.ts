@@ -42,7 +42,7 @@ beforeAll(async () => {
   admin = new PushClient(follower.socket);
   shop = await connect({ name: "shop-ci", role: "deploy", stacks: ["shop"] });
   bank = await connect({ name: "bank-ci", role: "deploy", stacks: ["bank"] });
-}, 60_000);
+});
 afterAll(async () => {
   for (const api of apis) await api.close();
   await engine.close();

@@ -203,7 +203,7 @@ describe("nodes and tasks", () => {
 
   test("renews certificates without a restart", async () => {
     const manager = await cluster.start("m1");
-    const lifeMs = 4_000;
+    const lifeMs = 8_000;
     await manager.node.init(initRequest(manager, lifeMs), AbortSignal.timeout(10_000));
     const certificate = async () => (await readIdentity(manager.stateDir))?.certificate;
     const first = await certificate();

@@ -80,7 +80,7 @@ test("lets a manager rejoin after it was demoted and promoted while offline, eve
   await setRole(first, id, "manager");
   const back = await cluster.start("m3");
   await until("the manager to receive the cluster state", async () => back.node.state().controlAvailable);
-}, 60_000);
+});
 
 /** Checks that the swarm is back to one manager, which can commit changes. */
 async function expectSingleManager(first: TestNode): Promise<void> {

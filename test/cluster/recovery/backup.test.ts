@@ -91,7 +91,7 @@ test("reconnects the existing nodes after a restore at a new address", async () 
   expect(starts()).toHaveLength(2);
   expect(worker.engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
   await joined(restored, "m3");
-}, 90_000);
+});
 
 test("reconnects workers automatically when a rebuilt host has the previous manager's address", async () => {
   const first = await firstManager();
@@ -112,7 +112,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
     "the task to run",
     async () => (await rebuilt.request("GET", "/tasks")).body[0]?.Status.State === "running",
   );
-}, 60_000);
+});
 
 test("copies the labels of the previous node with the same hostname to the restored manager", async () => {
   const first = await firstManager();
@@ -152,7 +152,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   expect((await run(restarted, "swarm", "resume")).stdout).toBe("Scheduled jobs resumed.\n");
   await until("the schedule to continue", async () => (runsAt(restarted)?.due ?? 0) > due);
   expect((await run(restarted, "swarm", "resume")).stdout).toContain("Nothing to do");
-}, 60_000);
+});
 
 test("locks the restored manager with the unlock key that was valid when the backup was made", async () => {
   const first = await firstManager({ AutoLockManagers: true });
@@ -167,7 +167,7 @@ test("locks the restored manager with the unlock key that was valid when the bac
   expect(locked.node.state().local).toBe("locked");
   expect((await locked.request("POST", "/swarm/unlock", { UnlockKey })).status).toBe(200);
   expect((await locked.request("GET", "/nodes")).body).toHaveLength(2);
-}, 60_000);
+});
 
 test("writes a backup that every recipient can decrypt with the standard `age` command", async () => {
   const first = await firstManager();
@@ -250,4 +250,4 @@ test("rejects invalid input, reports the cause, and changes nothing", async () =
     expect(existsSync(join(target.stateDir, "raft"))).toBe(false);
   }
   expect(await restore(target)).toMatchObject({ exitCode: 0 });
-}, 90_000);
+});

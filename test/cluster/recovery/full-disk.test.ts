@@ -24,7 +24,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-describe("a full disk", { timeout: 120_000 }, () => {
+describe("a full disk", () => {
   test("all managers report that a follower's disk is full, until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);

@@ -102,7 +102,7 @@ test("lets a locked manager rejoin after the root CA and unlock key were rotated
   await until("the node to finish the CA rotation", () => usesRoot(back[1], root));
   for (const testNode of back) expect((await testNode.request("GET", "/nodes")).body).toHaveLength(3);
   await waitUntilLocked(key, back);
-}, 60_000); // The test timeout is long, because marking a node as down takes a while.
+});
 
 const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.credentials?.key ?? ""));
 const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>

@@ -25,7 +25,7 @@ test.runIf(hasDocker)("`docker swarm ca --rotate` waits for the rotation and pri
   const testNodes = await startSwarm(cluster, 1, 1);
   const [via] = testNodes as [TestNode];
   const env = { DOCKER_HOST: `unix://${via.socket}`, DOCKER_API_VERSION: "1.48", HOME: cluster.directory };
-  const { stdout } = await promisify(execFile)(docker, ["swarm", "ca", "--rotate"], { env, timeout: 30_000 });
+  const { stdout } = await promisify(execFile)(docker, ["swarm", "ca", "--rotate"], { env, timeout: 90_000 });
   const root = stdout.slice(stdout.indexOf("-----BEGIN"));
   for (const testNode of testNodes) await until(`${testNode.name} to trust it`, () => usesRoot(testNode, root));
 });

@@ -30,7 +30,7 @@ test("applies a join token's labels to the nodes that join with it, until the to
   const { stdout: audit } = await runOn(m1, "audit");
   expect(audit).toMatch(/swarm join-token worker.*expires in 3600s, label zone/);
   expect(audit + cluster.logs).not.toContain(token.slice(-25));
-}, 60_000);
+});
 
 test("rejects invalid settings without storing a token", async () => {
   const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
@@ -47,4 +47,4 @@ test("rejects invalid settings without storing a token", async () => {
     expect(reply).toEqual({ status: 400, body: { message: expect.stringContaining(message) } });
   }
   expect(m1.node.appliedRows()?.cluster()).not.toHaveProperty("derivedTokens");
-}, 60_000);
+});

@@ -32,7 +32,7 @@ beforeAll(async () => {
   manager = await addNode("m1");
   for (const name of ["w1", "w2", "w3", "w4"]) await addNode(name);
   await until("five ready nodes", async () => (await run("node ls")).match(/Ready/g)?.length === 5);
-}, 60_000);
+});
 beforeEach(() => {
   registry.login = "joe:opal";
   registry.failure = undefined;

@@ -37,7 +37,7 @@ beforeAll(async () => {
   const log = { warn: () => undefined, error: () => undefined };
   viewApi = createApi({ node, engineSocket, version: "test", log, clock: realClock });
   await viewApi.listen(viewSocket, () => readOnlyCaller);
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all([viewApi?.close(), engine.close()]);
   await cluster.close();

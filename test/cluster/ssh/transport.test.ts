@@ -5,7 +5,7 @@ import { createServer, type RequestListener, request } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { setUpImageTest } from "../../../cli/image/test/setup.ts";
 import { TestSshServer } from "../../../cli/ssh/test/server.ts";
 import { SshTransport } from "../../../cli/ssh/transport.ts";
@@ -14,7 +14,6 @@ import { skein } from "../../../cli/test/session.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
-vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
 const server = new TestSshServer();
 const cluster = new TestCluster();
 const main = fileURLToPath(new URL("../../../cli/main.ts", import.meta.url));

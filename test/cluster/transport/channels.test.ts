@@ -60,7 +60,7 @@ beforeAll(async () => {
         () => false,
       ),
   );
-}, 60_000);
+});
 
 afterAll(async () => {
   vi.restoreAllMocks();

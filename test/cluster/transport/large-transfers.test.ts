@@ -49,7 +49,7 @@ beforeAll(async () => {
     return found?.Status.State === "running" && found;
   });
   container = `web.1.${task.ID}`;
-}, 60_000);
+});
 
 afterEach(({ task }) => {
   vi.restoreAllMocks();

@@ -6,6 +6,7 @@ import { Lab } from "../../../deploy/lab/lab.ts";
 import { attempt, type Output, run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
+import { waitTimeoutMs } from "../timeouts.ts";
 
 /*
  * The harness for all end-to-end tests: a lab of three managers and two workers, the stock docker CLI, the skein CLI,
@@ -56,7 +57,7 @@ export function splitLines(text: string): string[] {
 export function eventually<Result>(
   what: string,
   probe: () => Promise<Result | undefined | false>,
-  timeoutMs = 90_000,
+  timeoutMs = waitTimeoutMs,
 ): Promise<Result> {
   return until({ what, timeoutMs, everyMs: 200 }, probe);
 }
@@ -109,7 +110,11 @@ async function countContainers(service?: string): Promise<number> {
 }
 
 /** Waits until the engines report exactly `count` running containers for the service. */
-export async function waitForContainers(service: string, count: number, timeoutMs = 90_000): Promise<Container[]> {
+export async function waitForContainers(
+  service: string,
+  count: number,
+  timeoutMs = waitTimeoutMs,
+): Promise<Container[]> {
   return eventually(
     `${count} containers of ${service}`,
     async () => {

@@ -3,11 +3,12 @@ import { request } from "node:http";
 /*
  * A load generator that runs on the client host. It requests each URL in turn over a new connection until its standard
  * input closes. Prints an empty line per response, and a JSON report at the end. Usage: node load.ts PAUSE_MS
- * TIMEOUT_MS URL…
+ * CONNECT_TIMEOUT_MS URL…
  */
 
 const [pauseMs = "10", timeoutMs = "2000", ...urls] = process.argv.slice(2);
 const failures: { readonly at: number; readonly url: string; readonly error: string }[] = [];
+const responseTimeoutMs = 30_000;
 const clients = new Set<string>();
 let answered = 0;
 let uncounted = 0;
@@ -38,7 +39,7 @@ process.exit(0);
 
 function get(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const call = request(url, { agent: false, signal: AbortSignal.timeout(Number(timeoutMs)) }, (response) => {
+    const call = request(url, { agent: false, signal: AbortSignal.timeout(responseTimeoutMs) }, (response) => {
       let body = "";
       response.setEncoding("utf8");
       response.on("data", (text: string) => {
@@ -49,6 +50,9 @@ function get(url: string): Promise<string> {
         response.statusCode === 200 ? resolve(body) : reject(new Error(`HTTP ${response.statusCode}`)),
       );
     });
+    // The kernel accepts connections however busy the task is, so a slow connection means that packets are lost.
+    const timer = setTimeout(() => call.destroy(new Error("timed out connecting")), Number(timeoutMs));
+    call.on("socket", (socket) => socket.once("connect", () => clearTimeout(timer)));
     call.on("error", reject);
     call.end();
   });

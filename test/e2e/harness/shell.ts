@@ -22,7 +22,7 @@ export async function expectFailure(host: string, line: string): Promise<string>
 
 /** Runs a script in a container and returns its output. Throws if it fails. */
 export function shell({ host, id }: ContainerRef, script: string): Promise<string> {
-  return engine(host, "exec", id, "timeout", "5", "sh", "-c", script);
+  return engine(host, "exec", id, "timeout", "15", "sh", "-c", script);
 }
 
 /**
@@ -30,5 +30,5 @@ export function shell({ host, id }: ContainerRef, script: string): Promise<strin
  * responds.
  */
 export async function waitForOutput(place: ContainerRef, script: string, printed: string): Promise<void> {
-  await expect.poll(() => shell(place, script), { timeout: 30_000, interval: 200, message: script }).toBe(printed);
+  await expect.poll(() => shell(place, script), { message: script }).toBe(printed);
 }

@@ -36,7 +36,7 @@ afterAll(async () => {
  * in to a manager.
  */
 const deploy = (): Promise<string> =>
-  skein("m2", "stack", "deploy", "--timeout=90s", "-c", join(directory, "compose.yml"), "built");
+  skein("m2", "stack", "deploy", "--timeout=180s", "-c", join(directory, "compose.yml"), "built");
 
 test("builds a project and runs it on every node without a registry, and restarts no task when the unchanged project is redeployed", async () => {
   writeProject(directory, { base: "busybox" });

@@ -8,6 +8,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 import {
   createSite,
   expectNoFailedRequest,
@@ -64,6 +65,7 @@ test("drops no requests during a rolling update, and forwards the client's addre
 });
 
 test("keeps the same proxy running while skeind restarts", async () => {
+  await allowSlowRestarts();
   const listPids = () => findProxyProcesses("w1").map(({ pid }) => pid);
   const before = listPids();
   await expectNoFailedRequest({ host, ca: pebble.ca, method: "POST" }, async () => {

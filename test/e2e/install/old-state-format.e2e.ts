@@ -75,7 +75,7 @@ function getSpecs(rows: readonly Row[]): readonly Row[] {
 test.each(["services", "networks", "secrets", "configs", "nodes"])("preserves the %s", async (route) => {
   const before = getSpecs(JSON.parse(readFileSync(join(temporaryDirectory, "answers", `${route}.json`), "utf8")));
   expect(before.length).toBeGreaterThan(0);
-  const now = getSpecs((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
+  const now = getSpecs((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`, 60_000)) as Row[]);
   expect(now).toHaveLength(before.length);
   expect(now).toEqual(expect.arrayContaining([...before]));
 });

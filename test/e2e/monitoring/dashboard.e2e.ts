@@ -45,7 +45,7 @@ beforeAll(async () => {
   browser = await startBrowser();
   page = await browser.newPage();
   user = new DashboardUser(page);
-  page.setDefaultTimeout(60_000);
+  page.setDefaultTimeout(180_000);
   page.on("pageerror", (error) => problems.push(error.message));
   await page.goto(link);
 });

@@ -47,7 +47,7 @@ async function dropBefore(host: string, match: string): Promise<void> {
   onTestFinished(async () => void (await nft("delete table netdev provider")));
 }
 
-const waitUntilSettled = () => vi.waitFor(() => expectFindings([]), { timeout: 60_000, interval: 200 });
+const waitUntilSettled = () => vi.waitFor(() => expectFindings([]), { timeout: 180_000, interval: 200 });
 const untested = ({ Checks }: DoctorReport) =>
   Checks.filter(({ Passed, Warnings }) => Passed + Warnings === 0).map(({ Check }) => Check);
 const passed = async (check: string) => (await report()).Checks.find(({ Check }) => Check === check)?.Passed;

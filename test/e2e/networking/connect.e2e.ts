@@ -10,6 +10,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 import { expectFailure, dockerLine as on, shell, waitForOutput } from "../harness/shell.ts";
 
 /* Tests `docker network connect` and `disconnect` on attachable networks, and overlay network options. */
@@ -91,6 +92,7 @@ test("rejects an invalid `network connect` request without leaking an IP address
 });
 
 test("keeps network connections after skeind is killed and the container restarts", async () => {
+  await allowSlowRestarts();
   await lab.killAgent("w1");
   expect(await shell(web, "wget -qO- 10.61.0.77")).toBe("plain");
   await lab.start("w1");

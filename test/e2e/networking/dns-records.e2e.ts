@@ -43,10 +43,17 @@ function untilResolved(name: string): Promise<string> {
 }
 
 test("resolves a task's name on every node, even before the task listens on its published port", async () => {
-  await create("early", ["--publish", "target=9001"], "nslookup -type=a tasks.early.; sleep 600");
-  const address = await untilResolved("tasks.early");
-  expect(await docker("m1", "service", "ps", "early", "--format", "{{.CurrentState}}")).toMatch(/^Starting/);
-  expect(await docker("m1", "service", "logs", "--raw", "early")).toContain(`Address: ${address}`);
+  // A task stops waiting for its published port after a few seconds. If this host is too slow to resolve the name within
+  // that time, the result proves nothing, so continue with another service.
+  let attempts = 0;
+  const { name, address } = await eventually("a name that resolves while its task is starting", async () => {
+    const name = `early${++attempts}`;
+    await create(name, ["--publish", "target=9001"], `nslookup -type=a tasks.${name}.; sleep 600`);
+    const address = await untilResolved(`tasks.${name}`);
+    const state = await docker("m1", "service", "ps", name, "--format", "{{.CurrentState}}");
+    return state.startsWith("Starting") && { name, address };
+  });
+  await expect.poll(() => docker("m1", "service", "logs", "--raw", name)).toContain(`Address: ${address}`);
 });
 
 test("resolves a task's templated hostname, short ID and reverse record from another node", async () => {

@@ -12,6 +12,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 
 /*
  * Tests dual-stack networks and published ports over IPv6. The tests share the same services, and the last test removes
@@ -58,7 +59,7 @@ function inWeb(host: string, line: string): Promise<string> {
  */
 async function waitUntilServedBy(node: string, hosts: readonly string[]): Promise<void> {
   const responses = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
-  await expect.poll(responses, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
+  await expect.poll(responses, { message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
 }
 
 /** Runs a UDP equivalent of the web server in the container's network namespace, until the container stops. */
@@ -84,7 +85,6 @@ function queryUdp(node: string, port = 8061): Promise<string> {
   return eventually(
     `a UDP response from ${node}`,
     async () => (await lab.exec("client", ["node", "-e", script])).stdout.trim() || undefined,
-    30_000,
   );
 }
 
@@ -145,7 +145,7 @@ test("masquerades outbound task traffic with the node's address, and does not fo
   const ping = (address: string): Promise<string> => on("client", `busybox ping -c 1 -W 1 ${address}`);
   const [other, router] = [lab.host("m1").address6, lab.host("w1").address6];
   try {
-    await expect.poll(() => inWeb("w1", get(at("client", 8069))), { timeout: 20_000 }).toBe(`client [${router}]`);
+    await expect.poll(() => inWeb("w1", get(at("client", 8069)))).toBe(`client [${router}]`);
     expect(await ping(other)).toContain("1 packets received");
     expect(await on("client", `ip route add ${other} via ${router}`)).toBe("");
     expect(await ping(other)).toContain("0 packets received");
@@ -172,7 +172,7 @@ test("allows only internal traffic on an `--internal` network with two subnets",
   for (const { host, id } of containers) {
     const inside = (line: string): Promise<string> => engine(host, "exec", id, "sh", "-c", line);
     const reached = `for one in $(${lookUp}); do nc -w 2 $one 80 </dev/null >/dev/null && echo $one; done; :`;
-    await expect.poll(async () => splitLines(await inside(reached)), { timeout: 30_000 }).toHaveLength(10);
+    await expect.poll(async () => splitLines(await inside(reached))).toHaveLength(10);
     expect(await inside(lookUp)).toContain("10.46.0.");
     expect(await inside(`${get(at("m1"))} 2>&1; :`)).toContain("unreachable");
   }
@@ -182,7 +182,7 @@ test("allows only internal traffic on an `--internal` network with two subnets",
 test("publishes a host-mode port on the IPv6 address in `skein.publish-on`", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
-  await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);
+  await expect.poll(() => on("client", get(at("m2", 8064)))).toBe(`m2 ${client}`);
   expect(await on("client", get(`http://${lab.host("m2").address}:8064/`))).toContain("refused");
   await run("service rm mixed");
 });
@@ -190,13 +190,11 @@ test("publishes a host-mode port on the IPv6 address in `skein.publish-on`", asy
 test("relays connections from IPv6 clients to IPv4-only tasks if the service enables this option", async () => {
   await create("--name old --constraint node.hostname==m3 -p 8062:80 -p 8063:90/udp", "0.0.0.0:80");
   for (const container of await waitForContainers("old", 1)) await serveUdp(container, "udp4");
-  await expect
-    .poll(() => on("client", get(`http://${lab.host("m1").address}:8062/`)), { timeout: 60_000 })
-    .toMatch(/^m3/);
+  await expect.poll(() => on("client", get(`http://${lab.host("m1").address}:8062/`))).toMatch(/^m3/);
   expect(await on("client", get(at("m1", 8062)))).toContain("refused");
   await run("service update -d --label-add skein.publish-ipv6=relay old");
   for (const node of ["m1", "m3"]) {
-    await expect.poll(() => on("client", get(at(node, 8062))), { timeout: 30_000 }).toMatch(/^m3 10\.[\d.]+$/);
+    await expect.poll(() => on("client", get(at(node, 8062)))).toMatch(/^m3 10\.[\d.]+$/);
     expect(await queryUdp(node, 8063)).toMatch(/^m3 /);
   }
   await run("service rm old");
@@ -206,7 +204,7 @@ test("works with an ip6tables DROP policy, and respects the rules in DOCKER-USER
   const rules = "ip6tables -N DOCKER-USER; ip6tables -A DOCKER-USER -s fd99::250 -j REJECT; ip6tables -P FORWARD DROP";
   try {
     await on("m2", rules);
-    await expect.poll(() => on("client", get(at("m2"))), { timeout: 30_000 }).toContain("refused");
+    await expect.poll(() => on("client", get(at("m2")))).toContain("refused");
     await on("m2", "ip6tables -F DOCKER-USER");
     await waitUntilServedBy("m2", ["w1", "w2"]);
   } finally {
@@ -231,6 +229,7 @@ test("restores network configuration that another process removed", async () => 
 });
 
 test("keeps forwarding traffic while skeind is down and after it restarts", async () => {
+  await allowSlowRestarts();
   await lab.killAgent("w2");
   await waitUntilServedBy("w2", ["w1", "w2"]);
   await lab.start("w2");
@@ -262,5 +261,5 @@ test("disables IPv6 forwarding and cleans up when nothing needs IPv6", async () 
   expect(await on("m1", forwarding)).toBe("1");
   await removeAllServices();
   const remains = `${forwarding}; (nft list tables; ip -6 route; ip -6 rule; ip6tables -S) 2>&1 | grep -E 'skein-mesh|fd73|fwmark|SKEIN-FORWARD'`;
-  for (const node of nodeNames) await expect.poll(() => on(node, remains), { timeout: 30_000 }).toBe("0");
+  for (const node of nodeNames) await expect.poll(() => on(node, remains)).toBe("0");
 });

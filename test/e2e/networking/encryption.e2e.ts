@@ -17,6 +17,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 import { capturePackets } from "../harness/packet-capture.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 
 /*
  * Runs one task per node, attached to both an encrypted and an unencrypted network. Traffic on the unencrypted network
@@ -151,6 +152,7 @@ test("rotates all keys without packet loss", async () => {
 });
 
 test("never falls back to plaintext while skeind is down", async () => {
+  await allowSlowRestarts();
   const { privateKey } = await readWireguardConfig("w1");
   await lab.killAgent("w1");
   await waitUntilReachable("w1", "w2");

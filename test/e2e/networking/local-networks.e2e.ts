@@ -19,12 +19,11 @@ import { expectFailure, dockerLine as on, shell, waitForOutput } from "../harnes
 
 const script = "mkdir /w; echo here >/w/index.html; exec httpd -f -h /w";
 const create = (line: string) => on("m1", `service create -d --stop-signal KILL ${line} busybox sh -c`, script);
-const served = (url: string) =>
-  eventually(url, async () => (await fetchFromClient(`http://${url}`)) === "here\n", 40_000);
+const served = (url: string) => eventually(url, async () => (await fetchFromClient(`http://${url}`)) === "here\n");
 const getAddress = (container: Container) =>
   shell(container, "ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }'");
 const waitForTaskError = (service: string, error: string) =>
-  expect.poll(() => on("m1", `service ps --no-trunc ${service}`), { timeout: 40_000, interval: 200 }).toContain(error);
+  expect.poll(() => on("m1", `service ps --no-trunc ${service}`)).toContain(error);
 
 beforeAll(async () => {
   await waitUntilHealthy();

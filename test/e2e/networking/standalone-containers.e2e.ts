@@ -23,7 +23,7 @@ const client = { host: "w2", id: "dns-client" };
 const resolves = (name: string, addresses: string) =>
   waitForOutput(client, `nslookup -type=a ${name} | awk '/^Address: 10.6/ { print $2 }' | sort | xargs`, addresses);
 const serves = (url: string, page: string) =>
-  expect.poll(() => fetchFromClient(url), { timeout: 30_000, message: url }).toBe(`${page}\n`);
+  expect.poll(() => fetchFromClient(url), { message: url }).toBe(`${page}\n`);
 const fetchFromHost = async (host: string, url: string) =>
   (await lab.exec(host, ["busybox", "timeout", "3", "busybox", "wget", "-qO-", url])).stdout.trim();
 
@@ -118,7 +118,7 @@ test("shows published ports in `docker port`, `docker ps` and `docker inspect` w
 
 test("makes a port published on 127.0.0.1 reachable only from its own node", async () => {
   await on("w1", `run -d ${commonFlags} --name private --network apps -p 127.0.0.1:8072:80`, ...server("private"));
-  await expect.poll(() => fetchFromHost("w1", "http://127.0.0.1:8072"), { timeout: 30_000 }).toBe("private");
+  await expect.poll(() => fetchFromHost("w1", "http://127.0.0.1:8072")).toBe("private");
   expect(await on("w1", "port private")).toBe("80/tcp -> 127.0.0.1:8072");
   expect(await fetchFromClient("http://w1:8072")).toBeUndefined();
   expect(await fetchFromHost("client", `http://[${lab.host("w1").address6}]:8072`)).toBe("");
@@ -130,7 +130,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   await on("m1", `service create -d --name direct --stop-signal KILL ${port}`, ...server("task"));
   await waitForContainers("direct", 1);
   const overIpv6 = (published: number) =>
-    expect.poll(() => fetchFromHost("client", `http://[${lab.host("w1").address6}]:${published}`), { timeout: 30_000 });
+    expect.poll(() => fetchFromHost("client", `http://[${lab.host("w1").address6}]:${published}`));
   await overIpv6(8073).toBe("container");
   await overIpv6(8074).toBe("task");
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");

@@ -51,7 +51,7 @@ async function onHost(script: string): Promise<void> {
  * virtual IP by name.
  */
 async function expectServing(name: Name, container: string): Promise<void> {
-  await eventually(`the page of ${name}`, async () => (await fetchPage(name)) === container, 45_000);
+  await eventually(`the page of ${name}`, async () => (await fetchPage(name)) === container);
   if (services[name].length === 0) return;
   expect(await engine("m1", "exec", container, "timeout", "10", "wget", "-qO-", `http://${name}/`)).toBe(container);
 }

@@ -19,6 +19,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 
 beforeAll(async () => {
   await waitUntilHealthy();
@@ -80,8 +81,8 @@ describe("faults", () => {
     await waitUntilHealthy();
     await waitForContainers("counter_agent", 5);
     await waitForContainers("counter_web", 3);
+    await load.waitForResponses(12);
     const report = await load.stop();
-    expect(report.answered).toBeGreaterThan(10);
     expect(report.failures).toEqual([]);
     expect(await orphanContainers()).toEqual([]);
   });
@@ -139,6 +140,7 @@ describe("faults", () => {
   });
 
   test("keeps serving when skeind is killed on each node in turn", async () => {
+    await allowSlowRestarts();
     const before = await containerIds();
     const load = startLoad(nodeNames.map(getPageUrl));
     for (const host of nodeNames) {

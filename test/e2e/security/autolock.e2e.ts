@@ -19,6 +19,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 
 /* Tests autolock with the stock docker CLI and a service under load. */
 
@@ -78,6 +79,7 @@ test("removes task data from a manager's disk when autolock is enabled", async (
 });
 
 test("keeps serving requests while managers restart and are unlocked", async () => {
+  await allowSlowRestarts();
   // Redis must run on a worker. If it ran on a manager that the test kills, it would be rescheduled, and requests would
   // time out in the meantime.
   const [first, second] = managerNames;
@@ -113,6 +115,7 @@ test("keeps serving requests while managers restart and are unlocked", async () 
 });
 
 test("keeps a locked manager's task reachable", async () => {
+  await allowSlowRestarts();
   const [first, , third] = managerNames;
   const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
   const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];

@@ -30,6 +30,7 @@ beforeAll(async () => {
   offlineNode = redis?.host === "w2" ? "w1" : "w2";
   onlineNodes = nodeNames.filter((host) => host !== offlineNode);
   await docker("m1", "node", "update", "--availability", "drain", offlineNode);
+  await eventually("the drain", async () => (await runningContainers()).every(({ host }) => host !== offlineNode));
   await waitForContainers("counter_agent", onlineNodes.length);
   await waitForContainers("counter_web", 3);
   await eventually("pages", () => fetchFromClient(getPageUrl("m1")));

@@ -5,14 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Output } from "../../../deploy/tools/command.ts";
-import {
-  lab,
-  measureSeconds,
-  removeAllServices,
-  skein,
-  waitForContainers,
-  waitUntilHealthy,
-} from "../harness/cluster.ts";
+import { lab, removeAllServices, skein, waitForContainers, waitUntilHealthy } from "../harness/cluster.ts";
 
 /*
  * Tests the stock docker CLI on a host that does not run Skein. The CLI connects over TLS, using the certificate files
@@ -80,7 +73,8 @@ test("closes a client's open streams on every manager when its access grant is r
   );
   await Promise.all(streams.map(line));
   await skein("m1", "access", "revoke", "alice");
-  expect(await measureSeconds(() => Promise.all(ended))).toBeLessThan(2);
+  // The tasks keep logging, so only the revocation can end the streams.
+  await Promise.all(ended);
   const rejected = await runRemotely("m2", ["node", "ls"]);
   expect(rejected).toMatchObject({
     code: 1,

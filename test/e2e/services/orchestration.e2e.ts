@@ -130,7 +130,8 @@ function waitForPendingReason(service: string): Promise<string> {
 const onWorkers = ["--constraint", "node.role==worker"] as const;
 
 test("rolls back a failed update without restarting the tasks that were not yet updated", async () => {
-  const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
+  // The update does not continue with the second task, however late the first task's failure is reported.
+  const update = ["--update-failure-action", "rollback", "--update-monitor", "1h", "--update-delay", "1h"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
   const before = await waitForContainers("back", 3);
   const shell = ["--args", 'sh -c "exit 3"'];
@@ -201,7 +202,7 @@ test("keeps the old task until the new task is healthy in a `start-first` update
 
 test("runs a job to completion within its concurrency limit", async () => {
   const mode = ["--mode", "replicated-job", "--replicas", "20", "--max-concurrent", "5"];
-  await create("job", ...mode, "busybox", "sleep", "0.3");
+  await create("job", ...mode, "busybox", "sleep", "1");
   await eventually("twenty completions", async () => {
     const shown = await docker("m1", "service", "ls", "--filter", "name=job", "--format", "{{.Replicas}}");
     return shown === "0/5 (20/20 completed)";
@@ -237,11 +238,12 @@ test("keeps all replicas of a `start-first` service running during a node drain"
     const rows = splitLines(await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}"));
     return rows.map((row) => row.split(/[ /]/)).map(([name = "", running = ""]) => [name, Number(running)] as const);
   };
-  const least = new Map(await listed());
-  expect([...least].sort()).toEqual([
+  // The managers count a task as running later than its engine does.
+  const least = new Map([
     ["moved", 4],
     ["waves", 4],
   ]);
+  await expect.poll(async () => new Map(await listed())).toEqual(least);
   await docker("m1", "node", "update", "--availability", "drain", "w1");
   await eventually("w1 to be empty and eight tasks to run on w2", async () => {
     for (const [name, running] of await listed()) least.set(name, Math.min(running, least.get(name) ?? running));

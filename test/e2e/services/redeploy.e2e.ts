@@ -29,7 +29,7 @@ test("redeploys a stack with a fixed subnet and VXLAN ID while its old tasks are
   };
   const file = join(directory, "compose.yml");
   writeFileSync(file, JSON.stringify({ services, networks: { default: network } }));
-  const args = ["stack", "deploy", "--resolve-image=never", "--timeout=60s", "-c", file, "again"];
+  const args = ["stack", "deploy", "--resolve-image=never", "--timeout=180s", "-c", file, "again"];
   await skein("m1", ...args);
   await docker("m1", "stack", "rm", "again");
   await skein("m1", ...args);

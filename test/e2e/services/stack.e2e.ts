@@ -97,7 +97,7 @@ describe("the counter stack", () => {
     const listener = lab.exec("client", [
       "busybox",
       "timeout",
-      "20",
+      "180",
       "busybox",
       "nc",
       "-l",
@@ -261,8 +261,9 @@ test("attaches a standalone container on a worker to an overlay network", async 
   const addressOf = async (host: string, id: string, name: string): Promise<string> =>
     parseAddress(await engine(host, "exec", id, "nslookup", name)) ?? "";
   await eventually("the service to resolve the container", async () => {
-    const address = await addressOf(task?.host ?? "", task?.id ?? "", "guest");
-    const found = await engine(task?.host ?? "", "exec", task?.id ?? "", "wget", "-qO-", `http://${address}/`);
+    const address = await addressOf(task?.host ?? "", task?.id ?? "", "guest").catch(() => "");
+    const fetch = ["timeout", "5", "wget", "-qO-", `http://${address}/`];
+    const found = await engine(task?.host ?? "", "exec", task?.id ?? "", ...fetch).catch(() => "");
     return found.trim() === "by-hand";
   });
   await docker("m2", "network", "create", "-d", "overlay", "--attachable", "elsewhere");
@@ -278,7 +279,7 @@ test("attaches a standalone container on a worker to an overlay network", async 
   await docker("w1", "network", "create", "own");
   const onBoth = ["--network", "own", "--network", "lent", "--publish", "8098:80", "--hostname", "on-both"];
   await docker("w1", "run", "--detach", "--name", "both", ...onBoth, ...serve);
-  expect(await docker("w1", "exec", "guest", "wget", "-qO-", "http://both/")).toBe("on-both");
+  await expect.poll(() => docker("w1", "exec", "guest", "wget", "-qO-", "http://both/")).toBe("on-both");
   expect(await docker("w1", "exec", "both", "wget", "-qO-", `http://${shop}/`)).not.toBe("on-both");
   expect(await addressOf("w1", "both", "shop")).toBe(shop);
   expect((await fetchFromClient(`http://${lab.host("w1").address}:8098/`))?.trim()).toBe("on-both");

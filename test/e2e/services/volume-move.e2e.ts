@@ -40,11 +40,11 @@ test("moves a volume including the task's last write, and keeps the old copy", a
     const [{ host, id } = { host: "", id: "" }] = await waitForContainers("moved", 1);
     return `${host}: ${(await engine(host, "exec", id, "cat", "/data/log")).replaceAll("\n", " ")}`;
   };
-  await expect.poll(readLog, { timeout: 60_000 }).toBe("w1: created started");
+  await expect.poll(readLog).toBe("w1: created started");
 
   expect(await skein("m2", "service", "move", "moved", "--to", "w2")).toContain("Moved moved.1 from w1 to w2");
 
-  await expect.poll(readLog, { timeout: 60_000 }).toBe("w2: created started stopped started");
+  await expect.poll(readLog).toBe("w2: created started stopped started");
   expect(await skein("m1", "volume", "ls")).toMatch(/moved_data +w1 +old copy.*moved_data +w2 +in use/s);
   expect(await engine("w2", "volume", "ls", "-q", "--filter", "label=skein.staging")).toBe("");
 });

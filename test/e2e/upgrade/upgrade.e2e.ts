@@ -17,6 +17,7 @@ import {
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
+import { allowSlowRestarts } from "../harness/restarts.ts";
 import { previousSkeind } from "./previous-version.ts";
 
 /* Upgrades a running cluster as described in docs/guides/upgrades.md, and then downgrades it. */
@@ -89,6 +90,7 @@ async function scale(replicas: number): Promise<void> {
 }
 
 test("upgrades without restarting a container, changing an address or failing a request", async () => {
+  await allowSlowRestarts();
   await restartNodesWith(current);
   await waitUntilServing(3);
 });
@@ -99,6 +101,7 @@ test("runs new tasks alongside tasks that the older version started, and passes 
 });
 
 test("keeps serving while nodes are downgraded one at a time", async () => {
+  await allowSlowRestarts();
   await restartNodesWith(previous);
   await waitUntilServing(5);
   await scale(6);

@@ -24,7 +24,7 @@ export interface EngineFixture {
   close(): Promise<void>;
 }
 
-const deadlineMs = 20_000;
+const deadlineMs = 60_000;
 const ownerLabel = "skein.contract";
 const prefix = "skein-contract";
 

@@ -103,7 +103,7 @@ test("refreshes the list of managed plugins after a plugin event", async () => {
   expect(events.filters).toEqual({ type: ["daemon", "plugin"], event: ["reload", "enable", "disable", "remove"] });
   responses["/plugins"] = [plugin("both:latest", false, ...both), plugin("loki:latest", true, "docker.logdriver/1.0")];
   events.stream.write('{"Type":"plugin","Action":"enable","Actor":{"ID":"loki:latest"}}\n');
-  await vi.waitFor(async () => expect(await pluginNames()).toEqual(["Log loki:latest", "Volume local"]));
+  await vi.waitFor(async () => expect(await pluginNames()).toEqual(["Log loki:latest", "Volume local"]), 60_000);
 });
 
 test("builds the node description even when listing plugins is denied", async () => {

@@ -11,7 +11,7 @@ import type { Engine } from "../../engine/engine.ts";
 import { createWorker, type Worker } from "../worker.ts";
 import { FakeLeader } from "./fake-leader.ts";
 
-const timeoutMs = 20_000;
+const timeoutMs = 60_000;
 
 /** A test harness for a worker: its directories, an engine, a data plane and a leader. */
 export class WorkerHarness {

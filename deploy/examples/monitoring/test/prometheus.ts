@@ -37,7 +37,7 @@ export class Prometheus {
       program.kill("SIGKILL");
       await ended;
     });
-    await until({ what: "Prometheus", timeoutMs: 20_000 }, async () => {
+    await until({ what: "Prometheus", timeoutMs: 90_000 }, async () => {
       if (program.exitCode !== null) throw new Error(`Prometheus exited: ${log}`);
       return await prometheus.request("status/config").catch(() => false);
     });
@@ -70,7 +70,7 @@ export class Prometheus {
 
   /** Waits until at least `count` targets exist and all are up, then returns their labels sorted by job. */
   async targets(count: number): Promise<readonly Target["labels"][]> {
-    const found = await until({ what: `${count} healthy targets`, timeoutMs: 20_000 }, async () => {
+    const found = await until({ what: `${count} healthy targets`, timeoutMs: 90_000 }, async () => {
       const response = await this.request("targets?state=active");
       const { activeTargets } = response as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
       return activeTargets.length >= count && activeTargets.every(({ health }) => health === "up") && activeTargets;
