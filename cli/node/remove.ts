@@ -8,7 +8,7 @@ export const remove = command({
   usage: "node rm [OPTIONS] NODE [NODE...]",
   summary: "Remove one or more nodes from the swarm",
   about:
-    "Remove nodes that are down or have left the swarm. Use --force to remove a node that is not marked as down. The certificate of a removed node is rejected. Tasks that need volume data from a removed node stay pending until the host rejoins or you run `skein volume forget`.",
+    "Remove nodes that are down or have left the swarm. Use --force to remove a node that is not marked as down. The certificate of a removed node is rejected. Tasks that need volume data from a removed node stay pending until the host rejoins, you restore the data, or you run `skein volume forget`.",
   examples: [
     ["skein node rm w1", "Remove w1 after running `skein swarm leave` on it"],
     [

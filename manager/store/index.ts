@@ -13,7 +13,7 @@ import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
-import { isMoveActive } from "../../model/volume/move.ts";
+import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import type { IndexKeyGetter } from "./table.ts";
 
@@ -150,7 +150,7 @@ function getTraits(
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isAutoRebalanced ? (["balanced"] as const) : []),
     ...(backupLabel.to in service.spec.Labels ? (["backedUp"] as const) : []),
-    ...(isMoveActive(service.move) ? (["moving"] as const) : []),
+    ...(isMoveInProgress(service.move) ? (["moving"] as const) : []),
     ...(movesVolumesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
     ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),

@@ -28,7 +28,7 @@ import { VolumeLocator } from "./locator.ts";
  * The preconditions of a volume move. The leader checks them when the move starts, and again after every Raft commit.
  */
 
-type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to">;
+type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "returnOf">;
 
 /**
  * Returns the service's slot numbers. A service without tasks may still have volumes, so its slot numbers are derived
@@ -140,7 +140,9 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
   if (node === undefined) return "the target node was removed from the swarm";
   const hostname = getHostname(node);
   if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
-  if (node.spec.Availability !== "active") return `node ${hostname} has the availability ${node.spec.Availability}`;
+  // Data returns to its original node even if that node is drained, because the task may be able to run only there.
+  if (node.spec.Availability !== "active" && plan.returnOf === undefined)
+    return `node ${hostname} has the availability ${node.spec.Availability}`;
   const isExcludedBy = ({ spec }: ConfiguredService) => !satisfiesConstraints(getConstraints(spec.TaskTemplate), node);
   if (isExcludedBy(getRequestedService(service)))
     return `the service's placement constraints exclude ${hostname}: remove the constraint first`;

@@ -1,6 +1,12 @@
-import { choice, count, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
+import { outsideDataList } from "../../model/parse/outside-data.ts";
+import { choice, count, flag, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import type { RemovalOutcome } from "../../model/volume/move.ts";
-import { initialMoveProgress, type MoveProgress, type SourceReport } from "../../model/volume/move-protocol.ts";
+import {
+  initialMoveProgress,
+  type MoveProgress,
+  type OutsideDataReport,
+  type SourceReport,
+} from "../../model/volume/move-protocol.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
@@ -13,9 +19,21 @@ export function parseSourceReport(json: unknown): SourceReport {
   return readDocument(objectSchema<SourceReport>({ volumes: list(volume), remappedRoot: text }, { defaults }), json);
 }
 
+export function parseOutsideDataReport(json: unknown): OutsideDataReport {
+  const defaults = { hasContainer: false, data: [] };
+  return readDocument(
+    objectSchema<OutsideDataReport>({ hasContainer: flag, data: outsideDataList }, { defaults }),
+    json,
+  );
+}
+
 export function parseFingerprints(json: unknown): readonly string[] {
+  return parseStrings(json).map((fingerprint) => fingerprint.slice(0, 64));
+}
+
+export function parseStrings(json: unknown): readonly string[] {
   const schema = objectSchema<{ readonly all: readonly string[] }>({ all: list(text) }, { defaults: { all: [] } });
-  return readDocument(schema, { all: json }).all.map((fingerprint) => fingerprint.slice(0, 64));
+  return readDocument(schema, { all: json }).all;
 }
 
 export function parseRemovalOutcome(json: unknown): RemovalOutcome {

@@ -52,7 +52,11 @@ export interface ServiceMove {
    */
   readonly From: string;
   readonly To?: string;
-  readonly State: "copying" | "switching" | "completed" | "failed";
+  /**
+   * During `starting`, the task starts on the target. During `returning`, the data is moved back, because the task did
+   * not start there. After a failed move, `From` is the node that has the data.
+   */
+  readonly State: "copying" | "switching" | "starting" | "returning" | "completed" | "failed";
   readonly StartedAt: string;
   /** The time when the task was asked to stop. */
   readonly StoppedAt?: string;

@@ -6,7 +6,7 @@ import { isCanaryPhase } from "../release/hold.ts";
 import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
-import { isMoveActive } from "../volume/move.ts";
+import { isMoveInProgress } from "../volume/move.ts";
 
 export type OperationKind =
   /** A rolling update or a rollback. */
@@ -32,7 +32,7 @@ export interface Operation {
   readonly id?: string;
   /** The replica whose data the operation uses. Absent if the operation concerns the whole service. */
   readonly slot?: number;
-  /** The node on which a backup run works. */
+  /** The node on which a backup run works, or on which a moved task is starting. */
   readonly nodeId?: NodeId;
   /** Set until the operation begins to use the service's tasks or data. */
   readonly isQueued?: true;
@@ -99,11 +99,13 @@ function runsReleaseCommand(view: OperationView, task: Task): boolean {
 }
 
 function listMoves(view: OperationView, { spec, move }: Service): readonly DataOperation[] {
-  if (!isMoveActive(move)) return [];
+  if (!isMoveInProgress(move)) return [];
   const target = view.node(move.to);
-  const name = `the move to ${target === undefined ? move.to : getHostname(target)}`;
+  const name = `the ${move.returnOf === undefined ? "move" : "return"} to ${target === undefined ? move.to : getHostname(target)}`;
   const cancelCommand = `skein service move --cancel ${spec.Name}`;
-  return [{ kind: "move", name, id: move.id, slot: move.slot, cancelCommand }];
+  // Once the move is committed, the data is on the target, and a recovery must be possible if that node fails.
+  const nodeId = move.pendingStart === undefined ? undefined : move.to;
+  return [{ kind: "move", name, id: move.id, slot: move.slot, cancelCommand, ...(nodeId && { nodeId }) }];
 }
 
 function fromRun({ id, kind, slot, state, step, nodeId, waitingFor }: BackupRun): DataOperation {

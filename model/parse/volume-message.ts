@@ -31,11 +31,6 @@ const mark = objectSchema<VolumeMark>(
   { defaults: { at: 0 } },
 );
 
-/** Throws BAD_REQUEST. */
-export function parseVolumeMark(json: unknown): VolumeMark {
-  return readDocument(mark, json);
-}
-
 const volume = objectSchema<ReportedVolume>(
   { name, content: choice("data", "mounted", "empty", "remote"), stack: name, mark },
   { defaults: { name: "", content: "data" } },

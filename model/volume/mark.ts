@@ -25,6 +25,14 @@ export interface MarkRequest {
 
 export const maxReplacedStores = 8;
 
+/** Checks the content of a mark file. One invalid mark would make the leader reject the node's whole report. */
+export function isVolumeMark(value: unknown): value is VolumeMark {
+  const { at, isSuperseded = false, replacedBy = "", replaces = [] } = (value ?? {}) as Record<string, unknown>;
+  const isList = Array.isArray(replaces) && replaces.length <= maxReplacedStores;
+  const hasNames = isList && [replacedBy, ...replaces].every((name) => typeof name === "string");
+  return typeof at === "number" && Number.isSafeInteger(at) && at > 0 && typeof isSuperseded === "boolean" && hasNames;
+}
+
 /** Returns the mark that the copy's node should store but has not reported yet. */
 export function getMissingMark(copy: Volume): VolumeMark | undefined {
   const { decidedAt = copy.supersededAt, isStale, supersededAt, replacedBy, replaces, content } = copy;

@@ -1,5 +1,6 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
+import type { OutsideData } from "../service/outside-data.ts";
 import type { TaskItem } from "../task/assignment.ts";
 
 /*
@@ -18,6 +19,21 @@ export const moveDataChannel = "volume-data";
  * a `MoveProgress`.
  */
 export const moveProgressTopic = "volume-move-progress";
+
+/** The query topic that takes a list of host paths, and replies with the paths that do not exist on the node. */
+export const missingPathsTopic = "volume-move-paths";
+/** The query topic that takes a `VolumesQuery`, and replies with an `OutsideDataReport`. */
+export const outsideDataTopic = "volume-move-outside-data";
+/** The query topic that takes a `VolumesQuery`, and replies with the fingerprint of each volume. */
+export const fingerprintsTopic = "volume-move-fingerprints";
+
+export type VolumesQuery = Omit<MoveOperationBase, "moveId">;
+
+export interface OutsideDataReport {
+  /** False if the service has no container whose mounts the node could inspect. */
+  readonly hasContainer: boolean;
+  readonly data: readonly OutsideData[];
+}
 
 /** Volumes with this label are temporary, and nodes do not report them. */
 export const stagingLabel = "skein.staging";

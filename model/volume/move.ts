@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
-import { getServingService } from "../release/hold.ts";
+import { listActiveSpecs } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { Task } from "../task/task.ts";
 
@@ -25,6 +25,29 @@ export interface VolumeMove {
   readonly error?: string;
   /** Set if a node drain started the move. The value is the attempt number, starting at 1. */
   readonly drainAttempt?: number;
+  /** Set on a completed move until the task has started on the target. */
+  readonly pendingStart?: InstalledVolumes;
+  /**
+   * Set if this move takes the data back, because the task did not start after the previous move. Once the data is
+   * back, the previous move is stored again, as failed.
+   */
+  readonly returnOf?: InstalledVolumes & { readonly id: string; readonly error: string };
+}
+
+interface InstalledVolumes {
+  /** The fingerprints of the volumes on the target before the task could write to them. Empty if they are unknown. */
+  readonly fingerprints: readonly string[];
+}
+
+export type StartingMove = VolumeMove & { readonly to: NodeId; readonly pendingStart: InstalledVolumes };
+
+export function isMoveStarting(move: VolumeMove | undefined): move is StartingMove {
+  return move?.pendingStart !== undefined;
+}
+
+/** Whether the move is copying data, or is waiting for the task to start on the target. */
+export function isMoveInProgress(move: VolumeMove | undefined): move is ActiveMove | StartingMove {
+  return isMoveActive(move) || isMoveStarting(move);
 }
 
 export type ActiveMove = VolumeMove & { readonly to: NodeId; readonly state: "copying" | "switching" };
@@ -33,15 +56,15 @@ export function isMoveActive(move: VolumeMove | undefined): move is ActiveMove {
   return move?.state === "copying" || move?.state === "switching";
 }
 
-/** Returns the spec and labels of each task that will start on this node after an ongoing volume move completes. */
+/** Returns the spec and labels of each task that may start on this node after an ongoing volume move completes. */
 export function listIncomingTasks(
   services: Iterable<Service>,
   nodeId: NodeId,
 ): readonly Pick<Task, "spec" | "serviceLabels">[] {
   return [...services]
     .filter(({ move }) => isMoveActive(move) && move.to === nodeId)
-    .map(getServingService)
-    .map(({ spec }) => ({ spec: spec.TaskTemplate, serviceLabels: spec.Labels }));
+    .flatMap(listActiveSpecs)
+    .map(({ TaskTemplate, Labels }) => ({ spec: TaskTemplate, serviceLabels: Labels }));
 }
 
 /**
@@ -70,7 +93,10 @@ export type MoveCommand =
 export type MoveStep =
   | { readonly kind: "stop" }
   /** `fingerprints` has one entry for each of the move's volumes. */
-  | { readonly kind: "commit"; readonly fingerprints: readonly string[] }
+  | { readonly kind: "commit"; readonly fingerprints: readonly string[]; readonly pendingStart?: InstalledVolumes }
+  /** Ends a move whose task has started on the target. */
+  | { readonly kind: "confirm" }
+  /** Before the commit, the move simply ends. After the commit, the data is moved back. */
   | { readonly kind: "fail"; readonly error: string };
 
 /**

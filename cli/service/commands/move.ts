@@ -17,7 +17,7 @@ export const move = command({
   summary: "Move a service and its volumes to another node",
   about:
     "Copy the service's local volumes to another node while the task runs, stop the task, copy the remaining changes, and " +
-    "start the task on that node. If the move fails before the task switches nodes, the task keeps running or restarts on its original node. The old copy " +
+    "start the task on that node. If the move fails or the task does not start there, the task continues on its original node. The old copy " +
     "is kept for seven days, and no task mounts it. Without --to, the command shows the progress of the current move, or shows the result of the last move.",
   examples: [
     ["skein service move db --to w2", "Move a database and its data to w2"],
@@ -44,7 +44,10 @@ export const move = command({
       terminal.printLine(name);
       return 0;
     }
-    const result = await followMove(context, path, { isQuiet: quiet === true, isOnce: detach === true });
+    const { result, hasSeenStart } = await followMove(context, path, {
+      isQuiet: quiet === true,
+      isOnce: detach === true,
+    });
     const task = `${service.Spec.Name}.${result.Slot}`;
     if (result.State === "failed")
       throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The data remains on ${result.From}.`));
@@ -53,7 +56,8 @@ export const move = command({
     terminal.printLine(
       `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(downtimeMs)}.`,
     );
-    if (to === undefined) return 0;
+    // A leader that runs an older version completes the move without waiting for the task.
+    if (to === undefined || hasSeenStart) return 0;
     const target = { id: service.ID, previousUpdateStartTime: service.UpdateStatus?.StartedAt };
     return waitForServices(context, [target], { quiet });
   },
@@ -64,19 +68,21 @@ async function followMove(
   { api, terminal, signal }: Context,
   path: string,
   { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
-): Promise<ServiceMove> {
+): Promise<{ readonly result: ServiceMove; readonly hasSeenStart: boolean }> {
   const redraw = createRedrawer(terminal);
   let lastPrintedLine = "";
+  let hasSeenStart = false;
   try {
     for (;;) {
       const status = await api.get<ServiceMove>(path);
-      if (status.State === "completed" || status.State === "failed") return status;
+      if (status.State === "completed" || status.State === "failed") return { result: status, hasSeenStart };
+      hasSeenStart ||= status.State === "starting";
       // If the output is not a terminal, report the progress of each copy pass in steps of 25%.
       const line = describeProgress(status, terminal.isInteractive ? 1 : 25);
       if (!isQuiet && terminal.isInteractive) redraw([escapeLine(line).slice(0, terminal.width - 1)]);
       else if (!isQuiet && line !== lastPrintedLine) terminal.printLine(line);
       lastPrintedLine = line;
-      if (isOnce) return status;
+      if (isOnce) return { result: status, hasSeenStart };
       await delay(pollMs, undefined, { signal });
     }
   } catch (error) {
@@ -88,7 +94,9 @@ async function followMove(
   }
 }
 
-function describeProgress({ State, To, Progress }: ServiceMove, percentStep: number): string {
+function describeProgress({ State, From, To, Progress }: ServiceMove, percentStep: number): string {
+  if (State === "starting") return `Starting the task on ${To}`;
+  if (State === "returning") return `The task did not start on ${To}; returning it to ${From} with its data`;
   if (Progress === undefined) return `Checking the volumes and the target node ${To}`;
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
   const estimate =

@@ -7,7 +7,16 @@ import { getHostname } from "../../../model/node/description.ts";
 import { admit, describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { type ActiveMove, isMoveActive, type MoveCommand, type VolumeMove } from "../../../model/volume/move.ts";
+import {
+  type ActiveMove,
+  isMoveActive,
+  isMoveInProgress,
+  isMoveStarting,
+  type MoveCommand,
+  type MoveStep,
+  type StartingMove,
+  type VolumeMove,
+} from "../../../model/volume/move.ts";
 import { getOldCopyRetentionMs } from "../../../model/volume/move-labels.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
@@ -20,6 +29,7 @@ import {
   listSlots,
   locateSlotData,
 } from "../../volume/move-checks.ts";
+import { listSlotReplicas } from "../../volume/move-start.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { holdSlot, releaseSlots } from "../service/hold.ts";
@@ -48,9 +58,22 @@ export function moveService(draft: Draft, command: CommandOf<"moveService">, con
   const plan = { slot, volumes: getSlotVolumes(draft, service, slot, from), from, to: target.id };
   const problem = findSourceProblem(draft, service, plan) ?? findTargetProblem(draft, service, plan);
   if (problem !== undefined) throw reject(problem);
-  const { now } = context;
+  const { drainAttempt } = command;
   const id = context.mint();
-  for (const name of plan.volumes) {
+  beginMove(draft, service, {
+    ...plan,
+    id,
+    state: "copying",
+    startedAt: context.now,
+    ...(drainAttempt && { drainAttempt }),
+  });
+  return { id: service.id, warnings: [] };
+}
+
+function beginMove(draft: Draft, service: Service, move: ActiveMove): void {
+  const { id, from, startedAt: now } = move;
+  const target = requireRow(draft, "node", move.to);
+  for (const name of move.volumes) {
     const stack = draft.volume(volumeId(from, name))?.stack;
     const copy = draft.volume(volumeId(target.id, name)) ?? {
       ...createCopy(draft, target, name, now),
@@ -58,15 +81,35 @@ export function moveService(draft: Draft, command: CommandOf<"moveService">, con
     };
     draft.put("volume", { ...copy, isStale: true, supersededAt: copy.supersededAt ?? now, reservedBy: id });
   }
-  const { drainAttempt } = command;
-  setMove(draft, service, { ...plan, id, state: "copying", startedAt: now, ...(drainAttempt && { drainAttempt }) });
-  return { id: service.id, warnings: [] };
+  setMove(draft, service, move);
 }
 
-export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, { now }: Context): CommandResult {
+/**
+ * Moves the data back after the task did not start on the target. This is a move of its own, because the task may have
+ * written to the volumes before it failed.
+ */
+function returnMove(draft: Draft, service: Service, move: StartingMove, error: string, context: Context): void {
+  const { id, from, to, pendingStart } = move;
+  const back: ActiveMove = {
+    ...omit(move, ["pendingStart", "stoppedAt", "endedAt"]),
+    id: context.mint(),
+    from: to,
+    to: from,
+    state: "copying",
+    startedAt: context.now,
+    returnOf: { ...pendingStart, id, error },
+  };
+  const problem = findSourceProblem(draft, service, back) ?? findTargetProblem(draft, service, back);
+  if (problem === undefined) beginMove(draft, service, back);
+  else failMove(draft, service, back, { error: problem, now: context.now });
+}
+
+export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Context): CommandResult {
   const service = requireRow(draft, "service", id);
-  if (!isMoveActive(service.move)) throw precondition(`service ${service.spec.Name} has no move in progress`);
-  failMove(draft, service, service.move, { error: "the move was canceled", now });
+  const error = "the move was canceled";
+  if (isMoveStarting(service.move)) returnMove(draft, service, service.move, error, context);
+  else if (isMoveActive(service.move)) failMove(draft, service, service.move, { error, now: context.now });
+  else throw precondition(`service ${service.spec.Name} has no move in progress`);
   return done;
 }
 
@@ -77,11 +120,18 @@ export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, { now 
 export function advanceMove(
   draft: Draft,
   { id, moveId, step }: CommandOf<"advanceMove">,
-  { now }: Context,
+  context: Context,
 ): CommandResult {
+  const { now } = context;
   const service = draft.service(id);
   const move = service?.move;
-  if (service === undefined || !isMoveActive(move) || move.id !== moveId) {
+  if (service !== undefined && isMoveStarting(move) && move.id === moveId) {
+    if (step.kind === "confirm") setMove(draft, service, omit(move, ["pendingStart"]));
+    else if (step.kind === "fail") returnMove(draft, service, move, step.error, context);
+    else throw precondition("the move has already been committed");
+    return done;
+  }
+  if (service === undefined || !isMoveActive(move) || move.id !== moveId || step.kind === "confirm") {
     if (step.kind === "fail") return done;
     throw precondition("the move is no longer in progress");
   }
@@ -91,7 +141,7 @@ export function advanceMove(
   }
   const problem = findMoveProblem(draft, service, move);
   if (problem !== undefined) throw precondition(problem);
-  if (step.kind === "commit") commitMove(draft, service, move, { fingerprints: step.fingerprints, now });
+  if (step.kind === "commit") commitMove(draft, service, move, { ...step, now });
   else if (findBlocker(draft, service, { kind: "move", slot: move.slot, id: moveId }) === undefined) {
     holdSlot(draft, id, { owner: moveId, slot: move.slot, reason: "a move" });
     setMove(draft, service, { ...move, state: "switching", stoppedAt: now });
@@ -107,7 +157,7 @@ function commitMove(
   draft: Draft,
   service: Service,
   move: ActiveMove,
-  { fingerprints, now }: { readonly fingerprints: readonly string[]; readonly now: Instant },
+  { fingerprints, pendingStart, now }: MoveStep & { readonly kind: "commit"; readonly now: Instant },
 ): void {
   const { slot, volumes: names, from, to } = move;
   if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
@@ -118,7 +168,16 @@ function commitMove(
     const copy = requireRow(draft, "volume", volumeId(from, name));
     draft.put("volume", { ...copy, expiresAt, fingerprint: fingerprints[index] ?? "" });
   }
-  setMove(draft, service, { ...move, state: "completed", endedAt: now });
+  const { returnOf } = move;
+  if (returnOf === undefined)
+    setMove(draft, service, { ...move, state: "completed", endedAt: now, ...(pendingStart && { pendingStart }) });
+  else {
+    const original = { ...omit(move, ["returnOf"]), id: returnOf.id, from: to, to: from };
+    setMove(draft, service, { ...original, state: "failed", endedAt: now, error: returnOf.error });
+    // Start a task even if the failures on the other node have used up the restart policy's attempts.
+    const newest = listSlotReplicas(draft, service, slot).at(-1);
+    if (newest !== undefined) draft.put("task", { ...newest, wasHeld: true });
+  }
   releaseSlots(draft, service.id, move.id);
 }
 
@@ -132,7 +191,8 @@ function failMove(
   move: ActiveMove,
   { error, now }: { readonly error: string; readonly now: Instant },
 ): void {
-  setMove(draft, service, { ...move, state: "failed", endedAt: now, error });
+  const cause = move.returnOf === undefined ? error : `${move.returnOf.error}; moving the data back failed: ${error}`;
+  setMove(draft, service, { ...move, state: "failed", endedAt: now, error: cause });
   releaseSlots(draft, service.id, move.id);
 }
 
@@ -143,7 +203,7 @@ export function noteBlockedMove(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   const from = locateSlotData(draft, service, slot);
-  if (from === undefined || isMoveActive(service.move)) return done;
+  if (from === undefined || isMoveInProgress(service.move)) return done;
   const times = { startedAt: context.now, endedAt: context.now };
   const volumes = getSlotVolumes(draft, service, slot, from);
   setMove(draft, service, { id: context.mint(), slot, volumes, from, state: "failed", ...times, error });

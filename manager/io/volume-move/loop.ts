@@ -7,14 +7,15 @@ import type { Change } from "../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getMissingMark, type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
-import { isMoveActive } from "../../../model/volume/move.ts";
+import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { parseRemovalOutcome } from "../../volume/move-replies.ts";
-import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
+import { acceptsMoves, isInterruption, longOperationMs, type MovePort, runOperation, withDeadline } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
+import { monitorStart } from "./start-monitor.ts";
 
 /**
  * The polling interval while the loop is waiting for a node. The loop waits for nodes when it moves volumes off a
@@ -97,6 +98,8 @@ export class MoveLoop {
     };
     for (const { id, move } of movingServices) {
       if (isMoveActive(move)) wakeTimes.push(this.#startJob(move.id, () => new MoveRunner(this.#port, id, move).run()));
+      if (isMoveStarting(move))
+        wakeTimes.push(this.#startJob(`start/${move.id}`, () => monitorStart(this.#port, id, move.id)));
     }
     const movableServices = view().find("service", "trait", "movable");
     if (movableServices.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
@@ -113,7 +116,7 @@ export class MoveLoop {
    */
   #drain(service: Service, movingServices: readonly Service[], now: Instant): Instant {
     const view = this.#port.view();
-    const drainedSlot = isMoveActive(service.move) ? undefined : findDrainedSlot(view, service);
+    const drainedSlot = isMoveInProgress(service.move) ? undefined : findDrainedSlot(view, service);
     if (drainedSlot === undefined || movingServices.some(({ move }) => move?.from === drainedSlot.from)) return never;
     const { attempt, at } = getNextAttempt(service.move, drainedSlot);
     if (at > now) return at;
@@ -137,6 +140,8 @@ export class MoveLoop {
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;
+    // The service returns to the old copy if its task does not start on the target.
+    if (movingServices.some(({ move }) => move?.from === nodeId && move.volumes.includes(name))) return never;
     // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
     const hasAvailableCopy = [...view.volumesNamed(name)].some(
       (other) => mayHoldLocalData(other) && getAvailability(view, other) === "available",
@@ -146,7 +151,12 @@ export class MoveLoop {
     const operation: MoveOperation =
       moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name };
     return this.#startJob(`${id}/${moveId}`, async () => {
-      const outcome = parseRemovalOutcome(await runOperation(this.#port, nodeId, operation, this.#port.signal));
+      const deadline = { ms: longOperationMs, signal: this.#port.signal };
+      const outcome = parseRemovalOutcome(
+        await withDeadline(this.#port, nodeId, deadline, (signal) =>
+          runOperation(this.#port, nodeId, operation, signal),
+        ),
+      );
       await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
       this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
     });

@@ -1,7 +1,10 @@
 import type { Duplex } from "node:stream";
 import type { Clock } from "../../../base/clock.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change } from "../../../model/cluster/view.ts";
@@ -51,12 +54,76 @@ export async function runOperation(
     return parseReplyJson(response);
   } catch (error) {
     signal.throwIfAborted();
-    const node = port.view().node(nodeId);
-    const reason = `node ${node === undefined ? nodeId : getHostname(node)}: ${getErrorMessage(error)}`;
-    throw new SkeinError(isInterruption(error) ? "UNAVAILABLE" : "PRECONDITION", { reason }, error);
+    throw createNodeError(port, nodeId, error);
   } finally {
     stream?.destroy();
   }
+}
+
+/** Returns the node's unvalidated reply, or undefined if the node runs a version that lacks the topic. */
+export async function runQuery(
+  port: MovePort,
+  nodeId: NodeId,
+  { topic, body }: { readonly topic: string; readonly body: unknown },
+  signal: AbortSignal,
+): Promise<unknown> {
+  try {
+    const client = port.queryClientOf(nodeId);
+    if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
+    return client.supports(topic) ? await client.sendQuery(topic, body, signal) : undefined;
+  } catch (error) {
+    signal.throwIfAborted();
+    throw createNodeError(port, nodeId, error);
+  }
+}
+
+interface Deadline {
+  readonly ms: number;
+  readonly signal: AbortSignal;
+  /** Returns a description of the node's progress. Each change restarts the deadline. */
+  readonly readProgress?: (signal: AbortSignal) => Promise<string>;
+}
+
+/** The deadline for operations whose duration is unknown and whose progress is not visible, such as an image pull. */
+export const longOperationMs = 3_600_000;
+const progressPollMs = 10_000;
+
+/** Runs work on a node, and aborts the work if the node is connected but does not respond. */
+export async function withDeadline<Result>(
+  port: Pick<MovePort, "view">,
+  nodeId: NodeId,
+  { ms, signal: outer, readProgress }: Deadline,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const controller = new AbortController();
+  const signal = AbortSignal.any([outer, controller.signal]);
+  const expire = async (): Promise<never> => {
+    let progress: string | undefined;
+    for (let idleMs = 0; idleMs < ms; idleMs += progressPollMs) {
+      await wait(progressPollMs, signal);
+      // A node that does not report its progress has made none.
+      const current = readProgress && (await withTimeout(progressPollMs, signal, readProgress).catch(() => progress));
+      if (current !== progress) idleMs = -progressPollMs;
+      progress = current;
+    }
+    const reason = `node ${getNodeName(port, nodeId)} made no progress for ${formatWaitTime(ms)}`;
+    throw new SkeinError("PRECONDITION", { reason });
+  };
+  try {
+    return await Promise.race([work(signal), expire()]);
+  } finally {
+    controller.abort();
+  }
+}
+
+export function getNodeName(port: Pick<MovePort, "view">, nodeId: NodeId): string {
+  const node = port.view().node(nodeId);
+  return node === undefined ? nodeId : getHostname(node);
+}
+
+function createNodeError(port: MovePort, nodeId: NodeId, error: unknown): SkeinError {
+  const reason = `node ${getNodeName(port, nodeId)}: ${getErrorMessage(error)}`;
+  return new SkeinError(isInterruption(error) ? "UNAVAILABLE" : "PRECONDITION", { reason }, error);
 }
 
 export function isInterruption(error: unknown): boolean {

@@ -4,6 +4,7 @@ import { expect } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceMove, VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { channelTopic } from "../../../model/node/channel.ts";
+import type { ContainerSpec } from "../../../model/service/spec.ts";
 import { moveOperationChannel } from "../../../model/volume/move-protocol.ts";
 import { label } from "../../../worker/naming.ts";
 import { TestCluster, type TestNode, until } from "./cluster.ts";
@@ -51,18 +52,26 @@ export class VolumeCluster {
   }
 
   /** Creates the service on w1, with the volume `<name>_data`, and waits for its task. */
-  async createService(name: string, Labels: Readonly<Record<string, string>> = {}): Promise<void> {
+  async createService(
+    name: string,
+    Labels: Readonly<Record<string, string>> = {},
+    more: { readonly container?: Partial<ContainerSpec>; readonly restart?: "none" } = {},
+  ): Promise<void> {
     const volume = `${name}_data`;
     const { engine } = this.node("w1");
     await engine.createVolume(volume, { owner: name });
     mkdirSync(this.path("w1", volume, "base"));
     engine.volumeStore.set(volume, "data");
     await until("the report of the volume", async () => (await this.copies(volume))["w1"]?.Content === "data");
-    const ContainerSpec = { Image: "busybox", Mounts: [{ Type: "volume", Source: volume, Target: "/data" }] };
+    const ContainerSpec = {
+      Image: "busybox",
+      ...more.container,
+      Mounts: [{ Type: "volume", Source: volume, Target: "/data" }, ...(more.container?.Mounts ?? [])],
+    };
     const created = await this.request("POST", "/services/create", {
       Name: name,
       Labels,
-      TaskTemplate: { ContainerSpec, RestartPolicy: { Delay: 100_000_000 } },
+      TaskTemplate: { ContainerSpec, RestartPolicy: { Condition: more.restart ?? "any", Delay: 100_000_000 } },
       UpdateConfig: { Monitor: 200_000_000 },
     });
     expect(created.status, JSON.stringify(created.body)).toBe(201);

@@ -194,6 +194,64 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     });
   });
 
+  test.each([
+    ["bind mount source", { Mounts: [{ Type: "bind", Source: "/absent/db.conf", Target: "/conf", ReadOnly: true }] }],
+    ["device", { Labels: { "skein.devices": "/absent/tty:/dev/tty9" } }],
+  ] as const)("fails before stopping the task if a %s is missing on the target", async (kind, container) => {
+    const name = kind.slice(0, 4);
+    await world.createService(name, {}, { container });
+    const move = await world.move(name, "w2");
+    expect(move).toMatchObject({
+      State: "failed",
+      Error: expect.stringMatching(`${kind} /absent/.* does not exist on w2`),
+    });
+    expect(move.StoppedAt).toBeUndefined();
+  });
+
+  test("leaves the files of a writable bind mount behind only if the service's label accepts that", async () => {
+    const Source = `${world.cluster.directory}/uploads`;
+    fs.mkdirSync(Source);
+    await world.createService("photos", {}, { container: { Mounts: [{ Type: "bind", Source, Target: "/uploads" }] } });
+    // The first file appears after the earlier checks.
+    beforeFinalPass(() => fs.writeFileSync(`${Source}/1.jpg`, "photo"));
+    const refusal = { State: "failed", Error: expect.stringContaining("skein.volume-ignore=/uploads") };
+    const untilCleanedUp = () =>
+      until("the cleanup", async () => (await world.copies("photos_data"))["w2"] === undefined);
+    expect(await world.move("photos", "w2")).toMatchObject(refusal);
+    await world.untilRunningOn("photos", "w1");
+    await untilCleanedUp();
+    const early = await world.move("photos", "w2");
+    expect(early).toMatchObject(refusal);
+    expect(early.StoppedAt).toBeUndefined();
+    await untilCleanedUp();
+    await cli("service", "update", "--detach", "--label-add", "skein.volume-ignore=/uploads", "photos");
+    expect(await world.move("photos", "w2")).toMatchObject({ State: "completed" });
+  });
+
+  test("returns to the source without copying if the task cannot be created on the target", async () => {
+    await world.createService("back", { "skein.volume-move-keep": "1h" }, { restart: "none" });
+    const { ino } = fs.statSync(world.path("w1", "back_data"));
+    world.node("w2").engine.failNext("create", new EngineError("refused", "no such runtime"));
+    expect(await cli("service", "move", "back", "--to", "w2")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/did not start on w2: no such runtime.*The data remains on w1/),
+    });
+    await world.untilRunningOn("back", "w1");
+    expect(fs.statSync(world.path("w1", "back_data")).ino).toBe(ino);
+    expect(await world.move("back", "w2")).toMatchObject({ State: "completed" });
+  });
+
+  test("returns to the source with the task's writes if the task fails on the target", async () => {
+    await world.createService("crash", { "skein.volume-move-keep": "0s" });
+    vi.spyOn(world.node("w2").engine, "start").mockImplementation(async () => {
+      fs.writeFileSync(world.path("w2", "crash_data", "order"), "acknowledged");
+      throw new EngineError("refused", "illegal instruction");
+    });
+    expect(await world.move("crash", "w2")).toMatchObject({ State: "failed", From: "w1", To: "w2" });
+    await world.untilRunningOn("crash", "w1");
+    expect(fs.readFileSync(world.path("w1", "crash_data", "order"), "utf8")).toBe("acknowledged");
+  });
+
   test("rejects invalid requests", async () => {
     const post = async (query: string) => (await world.request("POST", `/skein/v1/services/db/move?${query}`)).status;
     expect(await Promise.all(["", "node=w2&slot=x", "node=w2&slot=2", "node=w1", "node=nobody"].map(post))).toEqual([

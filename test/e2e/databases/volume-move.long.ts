@@ -112,6 +112,8 @@ test("keeps every acknowledged SQLite transaction across a move", async () => {
   const options = [
     "--mount",
     `type=bind,src=${shared},dst=/shared`,
+    "--label",
+    "skein.volume-ignore=/shared",
     "--env",
     `OUTSIDE=${shared}/outside`,
     "--restart-delay",

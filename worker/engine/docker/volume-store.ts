@@ -7,8 +7,7 @@ import { replaceFile } from "../../../base/io/replace-file.ts";
 import { isAnonymousVolumeName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
-import { parseVolumeMark } from "../../../model/parse/volume-message.ts";
-import type { VolumeMark } from "../../../model/volume/mark.ts";
+import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
 import { parseJsonLines } from "./json-lines.ts";
@@ -254,7 +253,9 @@ function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
 async function readMark(volume: ListedVolume): Promise<VolumeMark | undefined> {
   const path = getMarkPath(volume);
   try {
-    return path === undefined ? undefined : parseVolumeMark(JSON.parse(await readFile(path, "utf8")));
+    if (path === undefined) return undefined;
+    const mark: unknown = JSON.parse(await readFile(path, "utf8"));
+    return isVolumeMark(mark) ? mark : undefined;
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
 import { channelTopic } from "../../../../model/node/channel.ts";
 import { getHostname } from "../../../../model/node/description.ts";
-import { type ActiveMove, isMoveActive } from "../../../../model/volume/move.ts";
+import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
 import { moveOperationChannel, moveProgressTopic } from "../../../../model/volume/move-protocol.ts";
 import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
 import { parseMoveProgress } from "../../../volume/move-replies.ts";
@@ -53,17 +53,19 @@ async function cancelMove(manager: ManagerBackend, { params, signal }: Call): Pr
 async function getMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
   const { spec, move } = findService(manager.view(), params["id"] ?? "");
   if (move === undefined) throw new SkeinError("NOT_FOUND", { kind: "move of service", name: spec.Name });
+  const returnOf = isMoveActive(move) ? move.returnOf : undefined;
+  const [from, to] = returnOf === undefined ? [move.from, move.to] : [move.to ?? move.from, move.from];
   const response = buildResponse<ServiceMove>({
-    ID: move.id,
+    ID: move.returnOf?.id ?? move.id,
     Slot: move.slot,
     Volumes: move.volumes,
-    From: getName(manager, move.from),
-    To: move.to && getName(manager, move.to),
-    State: move.state,
+    From: getName(manager, from),
+    To: to && getName(manager, to),
+    State: returnOf !== undefined ? "returning" : isMoveStarting(move) ? "starting" : move.state,
     StartedAt: formatRfc3339(move.startedAt),
     StoppedAt: formatOptionalRfc3339(move.stoppedAt),
-    EndedAt: formatOptionalRfc3339(move.endedAt),
-    Error: move.error,
+    EndedAt: isMoveStarting(move) ? undefined : formatOptionalRfc3339(move.endedAt),
+    Error: returnOf?.error ?? move.error,
     Progress: isMoveActive(move) ? await requestProgress(manager, move, signal) : undefined,
   });
   return json(200, response);

@@ -13,6 +13,7 @@ import {
 import type { Engine } from "../../../engine/engine.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../session/channels.ts";
 import type { Topics } from "../../session/reply.ts";
+import { createMoveQueries } from "./queries.ts";
 import { MoveSource } from "./source.ts";
 import { MoveTarget } from "./target.ts";
 
@@ -30,9 +31,7 @@ const idleTimeoutMs = 10 * 60_000;
 
 /** Runs this node's part of volume moves (see model/volume/move-protocol.ts). */
 export class VolumeMoveHandler {
-  readonly topics: Topics = {
-    [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? initialMoveProgress,
-  };
+  readonly topics: Topics;
   readonly channelHandlers: ChannelHandlers = {
     [moveOperationChannel]: async ({ isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may control a volume move" });
@@ -61,6 +60,10 @@ export class VolumeMoveHandler {
 
   constructor(options: MoveHandlerOptions) {
     this.#options = options;
+    this.topics = {
+      ...createMoveQueries(options.engine),
+      [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? initialMoveProgress,
+    };
     this.#target = new MoveTarget(options.engine, options.pullImage);
   }
 

@@ -55,7 +55,7 @@ export class MoveTarget {
       throw createPreconditionError(
         "Docker's userns-remap setting differs from the source node's, so the files would have the wrong owner",
       );
-    for (const name of names) await this.#requireReplaceable(name, replaceable, signal);
+    for (const name of names) await this.#requireReplaceable(name, { moveId, replaceable }, signal);
     // Pull the image before checking the free space, because the image is stored on the same disk.
     await this.#pullImage(task, signal);
     let neededBytes =
@@ -91,7 +91,7 @@ export class MoveTarget {
   async install({ moveId, names, source, replaceable }: Operation<"install">, signal: AbortSignal): Promise<null> {
     for (const [index, name] of names.entries()) {
       const staging = await this.#openStaging(moveId, name);
-      const existing = await this.#requireReplaceable(name, replaceable, signal);
+      const existing = await this.#requireReplaceable(name, { moveId, replaceable }, signal);
       if (existing !== undefined) await this.#remove(name, existing);
       const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
       await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
@@ -146,7 +146,7 @@ export class MoveTarget {
    */
   async #requireReplaceable(
     name: string,
-    fingerprints: readonly string[],
+    { moveId, replaceable }: Pick<Operation<"install">, "moveId" | "replaceable">,
     signal: AbortSignal,
   ): Promise<LocalVolume | undefined> {
     if ((await this.#engine.volume(name)) === undefined) return undefined;
@@ -154,7 +154,10 @@ export class MoveTarget {
     if (!volume.users.every(isStoppedTask))
       throw createPreconditionError(`volume ${name} already exists, and a container uses it`);
     if ((await readdir(volume.directory)).length === 0) return volume;
-    if (fingerprints.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
+    // An interrupted attempt of this move installed the volume. If the move had been committed, it would have a mark.
+    const isOwn = volume.labels[movedByLabel] === moveId && volume.users.length === 0;
+    if (isOwn && (await this.#engine.volumeStore.find(name))?.mark === undefined) return volume;
+    if (replaceable.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
       return volume;
     throw createPreconditionError(
       `volume ${name} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`,

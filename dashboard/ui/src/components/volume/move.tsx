@@ -15,7 +15,7 @@ function getMovePath({ id }: LiveService): string {
 }
 
 export function isMoving(move: ServiceMove | undefined): boolean {
-  return move?.State === "copying" || move?.State === "switching";
+  return move !== undefined && move.State !== "completed" && move.State !== "failed";
 }
 
 /** Polls the service's current or last move. The request fails with status 404 if the service was never moved. */
@@ -116,14 +116,23 @@ export function MoveBanner({
     <Action
       label="Cancel move"
       stack={service.stack}
-      description={`Cancels the move, and deletes the data that ${To} has received. A task that has already stopped starts again on ${From}.`}
+      description={
+        State === "starting"
+          ? `Stops the task on ${To}, and returns it to ${From} with its data.`
+          : `Cancels the move, and deletes the data that ${To} has received. A task that has already stopped starts again on ${From}.`
+      }
       command={formatCommand("service move --cancel", service.name)}
       run={(signal) => sendChange(getMovePath(service), { method: "DELETE", signal })}
     />
   );
   const isMeasurable = State === "copying" && Progress !== undefined && Progress.PassSize > 0;
   return (
-    <Banner tone="busy" icon={LoaderCircle} title={`Moving from ${From} to ${To}`} actions={cancel}>
+    <Banner
+      tone="busy"
+      icon={LoaderCircle}
+      title={`Moving from ${From} to ${To}`}
+      actions={State !== "returning" && cancel}
+    >
       <p>{describeProgress(move)}</p>
       <progress
         aria-label="Progress"
@@ -134,7 +143,9 @@ export function MoveBanner({
   );
 }
 
-function describeProgress({ State, To, Progress }: ServiceMove): string {
+function describeProgress({ State, From, To, Progress }: ServiceMove): string {
+  if (State === "starting") return `Starting the task on ${To}.`;
+  if (State === "returning") return `The task did not start on ${To}. Returning it to ${From} with its data.`;
   if (State === "switching") return "Stopping the task and copying the last changes.";
   if (Progress === undefined) return "Checking the volumes and the target node.";
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
