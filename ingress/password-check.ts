@@ -1,5 +1,3 @@
-import { hash } from "node:crypto";
-
 /*
  * HAProxy computes the hash of every user when it loads a user list, and blocks a thread for every request while it
  * hashes that request's password. A bcrypt hash can take a quarter of a second. The proxy therefore has no user lists.
@@ -16,7 +14,7 @@ export function getPasswordDirectory(configDirectory: string): string {
 
 /** Returns the name of the file that points to the route's checker. */
 export function getCheckerLinkFile(routeId: string): string {
-  return `${hash("sha256", routeId).slice(0, 32)}.link`;
+  return `${routeId.replace(/[^a-z0-9]/g, (character) => `_${character.charCodeAt(0)}_`)}.link`;
 }
 
 /** The line of the `global` section that `renderPasswordRules` depends on. */
@@ -103,5 +101,5 @@ core.register_action("check_password", { "http-req" }, function(txn, link)
 end, 1)
 `;
 
-/** The name depends on the content, so that an upgrade that changes the script reloads the proxy. */
-export const passwordScriptFile = `${hash("sha256", passwordScript).slice(0, 8)}.lua`;
+/** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
+export const passwordScriptFile = "check-password-1.lua";
