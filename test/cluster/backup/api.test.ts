@@ -107,7 +107,7 @@ beforeAll(async () => {
   const log = createLogger({ level: "debug", now: realClock.now, print: (line) => cluster.note(line.trim()) });
   restrictedApi = createApi({ ...follower, version: "test", log, clock: realClock });
   await restrictedApi.listen(`${cluster.directory}/restricted.sock`, () => caller);
-}, 60_000);
+});
 
 afterAll(async () => {
   await restrictedApi.close();
@@ -273,7 +273,7 @@ test("finishes a restore that the previous leader started", async () => {
   await leader.stop();
   isStalled = false;
   expect(await waitForRun(id)).toMatchObject({ State: "complete", PreviousVolumes: [`shop_data.before-${id}`] });
-}, 60_000);
+});
 
 test("records the requests in the audit log, and reveals no secret in any response or log", async () => {
   const audit = JSON.stringify(await get("/audit"));
