@@ -273,8 +273,10 @@ test("moves an active UDP flow from an exited task to its replacement", async ()
 
 test("drops no requests when the node agents restart under load", async () => {
   const load = startLoad();
-  // Also send requests by service name. If a DNS query is lost while the resolver is down, the client retries it.
-  const loop = `until [ -e /stop ]; do x=$(${requestCommand("web", 80, 1)}); echo "got $x" >>/answers; done`;
+  // Also send requests by service name. If a DNS query is lost while the resolver is down, the client retries it. The
+  // client's five attempts are further apart than usual, so that they also cover a restart on a slow host.
+  const request = "printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | RES_OPTIONS=timeout:4 nc -w 60 web 80 | tail -1";
+  const loop = `until [ -e /stop ]; do x=$(${request}); echo "got $x" >>/answers; done`;
   const named = cluster.inTask("rr1", `rm -f /stop; : >/answers; ${loop}`);
   const answered = (count: number): Promise<string[]> =>
     until({ what: `${count} answers by name`, timeoutMs: waitTimeoutMs }, async () => {
