@@ -107,8 +107,12 @@ async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<reado
   // Build 6b3cf54 does not track volumes.
   const copies = (await ignoreNotFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
   const volumes = copies.filter(
-    ({ Content, Stale, Superseded, Services }) =>
-      (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
+    ({ Content, Stale, Superseded, Deleted, Services }) =>
+      (Content === "data" || Content === "mounted") &&
+      !Stale &&
+      Superseded !== true &&
+      Deleted !== true &&
+      Services.length > 0,
   );
   return prefixProblemsWithHostName(getNodeName(node), [
     volumes.length > 0 &&

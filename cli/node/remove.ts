@@ -33,8 +33,8 @@ export async function findVolumesWithData({ api }: Context, node: string): Promi
   try {
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
     return copies.filter(
-      ({ Content, Stale, Availability }) =>
-        (Content === "data" || Content === "mounted") && !Stale && Availability !== "removed",
+      ({ Content, Stale, Deleted, Availability }) =>
+        (Content === "data" || Content === "mounted") && !Stale && Deleted !== true && Availability !== "removed",
     );
   } catch (error) {
     // If the lookup fails, skip the warning about the node's data. Managers that run an older version do not have this

@@ -6,10 +6,15 @@ export interface VolumeCopy {
   readonly NodeID: string;
   readonly Hostname: string;
   readonly Availability: "available" | "unreachable" | "missing" | "removed";
+  /** True if the copy is `missing` because the volume was deleted on its node. */
+  readonly Deleted?: boolean;
   readonly Content: VolumeContent;
   /** True if a user has marked this node's copy of the volume as abandoned. */
   readonly Stale: boolean;
-  /** True if a volume move or a restore has replaced this copy of the volume. Tasks no longer mount it. */
+  /**
+   * True if a volume move or a restore has replaced this copy of the volume. Tasks no longer mount it.
+   * Unless the copy is also `Stale`, its tasks wait until a user selects a copy.
+   */
   readonly Superseded?: boolean;
   /** True while the volume is being moved to this node, or while a failed move to this node is being cleaned up. */
   readonly Reserved?: boolean;

@@ -142,6 +142,7 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       NodeID: copy.nodeId,
       Hostname: copy.hostname,
       Availability: getAvailability(view, copy),
+      ...(copy.isDeleted === true && { Deleted: true }),
       Content: copy.content,
       Stale: copy.isStale === true,
       ...(copy.supersededAt !== undefined && { [copy.reservedBy === undefined ? "Superseded" : "Reserved"]: true }),

@@ -93,6 +93,7 @@ const unavailabilityMessages = {
   unreachable: ["is unreachable", "Bring the node back online to continue without losing data."],
   removed: ["was removed from the cluster", "Rejoin the host to the cluster to continue without losing data."],
   missing: ["now uses a different disk", "Mount the original disk and restart Docker to continue without losing data."],
+  deleted: ["no longer has the volume", "The volume was deleted. Create it there again, and restore its files."],
 } as const;
 
 /** Explains the ways to recover from the failure of the volume's node. */
@@ -105,7 +106,7 @@ export function UnavailableBanner({
 }): ReactNode {
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
-  const [cause, fix] = unavailabilityMessages[copy.Availability];
+  const [cause, fix] = unavailabilityMessages[copy.Deleted === true ? "deleted" : copy.Availability];
   const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
   const options = [
     recover && "recover the service from a backup",
@@ -113,7 +114,12 @@ export function UnavailableBanner({
     "abandon the copy and start with an empty volume",
   ].filter((option) => typeof option === "string");
   return (
-    <Banner tone="bad" icon={TriangleAlert} title={`The data is on ${copy.Hostname}, which ${cause}`} actions={recover}>
+    <Banner
+      tone="bad"
+      icon={TriangleAlert}
+      title={`The data ${copy.Deleted === true ? "was" : "is"} on ${copy.Hostname}, which ${cause}`}
+      actions={recover}
+    >
       <p>Tasks that need this data cannot start on another node. {fix}</p>
       <p className="soft">
         If the data is permanently lost, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin

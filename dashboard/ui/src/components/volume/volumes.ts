@@ -3,8 +3,8 @@ import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
 
 /** Whether tasks can still mount the copy, or are waiting for it. */
-export function isCurrentCopy({ Stale, Superseded, Reserved }: VolumeCopy): boolean {
-  return !Stale && Superseded !== true && Reserved !== true;
+export function isCurrentCopy({ Stale, Reserved }: VolumeCopy): boolean {
+  return !Stale && Reserved !== true;
 }
 
 /** Whether the copy holds the volume's current data but is unavailable, for example because its node is down. */
