@@ -1,12 +1,17 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../model/backup/job.ts";
-import type { BackupPolicy } from "../../model/backup/policy.ts";
+import { type BackupPolicy, backupLabel } from "../../model/backup/policy.ts";
 import { type BackupDescription, formatTags } from "../../model/backup/stored-backup.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { isLive, isRunning } from "../../model/task/task.ts";
+import { minAvailableLabel } from "../../model/labels/min-available.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isLive, isRunning, type Task } from "../../model/task/task.ts";
+import { getTemplateNode, getVolumeNames } from "../volume/copies.ts";
+import { keepsMinAvailable } from "../volume/move-checks.ts";
 import { findTasksUsingVolumes, getNodeName, listTasks, listVolumes, locateReplica, type Replica } from "./replica.ts";
 
 /** The reason why a backup or restore cannot start now. */
@@ -68,7 +73,15 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   if (command !== undefined) {
     if (running === undefined)
       return { obstacle: "no task is running, so the dump command cannot run: start the service, or scale it up" };
-    return { kind: "dump", taskId: running.id, command, tags: formatTags(description, { partCount: 1 }), inspects };
+    const taskCommand = running.specVersion === service.specVersion ? command : findOlderDumpCommand(service, running);
+    if (taskCommand === undefined)
+      return {
+        obstacle: "the running task is from a version without a dump command: finish the update",
+        isBrief: true,
+      };
+    const readVolumes = getVolumeNames(running, getTemplateNode(nodeId, view.node(nodeId)));
+    const tags = formatTags({ ...description, readVolumes }, { partCount: 1 });
+    return { kind: "dump", taskId: running.id, command: taskCommand, tags, inspects };
   }
   const missingVolume = selectedVolumes.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
   if (missingVolume !== undefined || selectedVolumes.length < policy.sources.length)
@@ -77,6 +90,7 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
     return { name, tags: formatTags(description, { partCount: selectedVolumes.length, volume: name, path }) };
   });
   if (mode === "live") return { kind: "volumes", volumes, inspects };
+  if (mode === "stop" && !mayStopForBackup(view, input)) return { obstacle: tooFewTasksError, isBrief: true };
   if (mode === "stop") return { kind: "volumes", volumes, inspects, isWarmUp: true };
   // Wait for tasks that are still starting, because a container that starts during the backup would not be paused.
   if (tasks.some((task) => task.desiredState === "running" && task.status.state === "starting"))
@@ -84,6 +98,26 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   const taskIds = findWriters(view, input, volumes).map(({ id }) => id);
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
+}
+
+/**
+ * Returns the dump command of the version that an outdated task runs. The current command was authorized only for the
+ * current version. After a rollback, for example, the task may have privileges that the command's author lacks.
+ */
+function findOlderDumpCommand(
+  { previousSpec, previousSpecVersion, revisions }: Service,
+  task: Task,
+): string | undefined {
+  const revision = revisions?.findLast(({ specVersion }) => specVersion === task.specVersion);
+  const spec = previousSpecVersion === task.specVersion ? previousSpec : revision?.spec;
+  return (spec?.Labels ?? task.serviceLabels)[backupLabel.command];
+}
+
+export const tooFewTasksError = `too few other tasks are running to stop this task (${minAvailableLabel})`;
+
+/** A service that requires all of its replicas could never be backed up, so its backup mode takes precedence. */
+export function mayStopForBackup(view: View, { service, slot }: Replica): boolean {
+  return getServiceSettings(service.spec).requiresAllReplicas || keepsMinAvailable(view, service, slot);
 }
 
 /**

@@ -106,14 +106,16 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
 
 /**
  * Returns the services whose new tasks got no node or no address in this cycle. The old tasks of these services may
- * have to stop first, in order to free a node or an address.
+ * have to stop first, in order to free a node or an address. Also returns the services with a held update whose task has a new error or
+ * has lost its error, because the update status repeats that error.
  */
 function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
     if (change.table !== "task" || change.row === undefined) return [];
     const { status, serviceId, byUpdate } = change.row;
-    if (byUpdate !== true && !isSuccessor(change.row)) return [];
-    if (status.error === undefined || isAssigned(change.row)) return [];
+    const isBlocked =
+      (byUpdate === true || isSuccessor(change.row)) && status.error !== undefined && !isAssigned(change.row);
+    if (!isBlocked && isReplica(change.row)) return [];
     return status.error === draft.before("task", change.id)?.status.error ? [] : [serviceId];
   });
 }

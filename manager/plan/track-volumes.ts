@@ -81,7 +81,9 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     if (copy === undefined || copy.supersededAt !== undefined) continue;
-    if (copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true) continue;
+    // The node may have reported the volume as empty while it prepared the task.
+    if (copy.content !== "empty" && copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true)
+      continue;
     const content = copy.content === "empty" ? "mounted" : copy.content;
     const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now) };
     draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), content, ...decision });

@@ -182,6 +182,11 @@ export function findMoveProblem(view: View, service: Service, move: ActiveMove):
 export function mayStopSlot(view: View, service: Service, slot: number): boolean {
   const id = service.move?.id;
   if (findBlocker(view, service, { kind: "move", slot, ...(id !== undefined && { id }) }) !== undefined) return false;
+  return keepsMinAvailable(view, service, slot);
+}
+
+/** Whether stopping the slot leaves as many tasks running as `skein.min-available` requires. */
+export function keepsMinAvailable(view: View, service: Service, slot: number): boolean {
   const available = [...view.tasksOfService(service.id)].filter(isAvailable);
   const others = available.filter((task) => task.slot !== slot);
   return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;

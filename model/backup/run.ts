@@ -53,6 +53,8 @@ export interface BackupRun
   readonly backupId?: string;
   /** The backup with the ID `backupId`, including its snapshots. This field is cleared when the run ends. */
   readonly backup?: StoredBackup;
+  /** For a restore or recovery: the volumes that it was authorized to replace. Absent if an older leader queued it. */
+  readonly volumes?: readonly string[];
   /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
   readonly abandoned?: readonly NodeId[];
   /** The time when the backup run stopped the task. */

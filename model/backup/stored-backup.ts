@@ -22,9 +22,12 @@ export interface BackupDescription {
   readonly image?: string;
   /** Absent in manual backups, and in the backups of older versions, which may be manual. */
   readonly isScheduled?: true;
+  /** For a dump: the volumes that the dump command could read. Absent in the dumps of older versions. */
+  readonly readVolumes?: readonly string[];
 }
 
 const scheduledTag = "scheduled";
+const readVolumeKey = "read";
 
 /** A backup whose snapshots are all present and committed. */
 export interface StoredBackup extends BackupDescription {
@@ -40,14 +43,15 @@ export interface BackupPart {
 
 /** Returns the tags for one snapshot of a backup that consists of `partCount` snapshots. */
 export function formatTags(
-  { id, clusterId, service, slot, time, mode, image, isScheduled }: BackupDescription,
+  { id, clusterId, service, slot, time, mode, image, isScheduled, readVolumes = [] }: BackupDescription,
   { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
 ): readonly string[] {
   const values = { backup: id, cluster: clusterId, service, slot, mode, image, volume, path, parts: partCount };
   const tags = Object.entries({ ...values, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
     value === undefined ? [] : [formatTag(key, String(value))],
   );
-  return isScheduled === true ? [...tags, scheduledTag] : tags;
+  const readTags = readVolumes.map((name) => formatTag(readVolumeKey, name));
+  return [...tags, ...readTags, ...(isScheduled === true ? [scheduledTag] : [])];
 }
 
 /**
@@ -104,6 +108,8 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     return volume === undefined ? { snapshot } : { snapshot, volume, path: readTag(snapshot, "path") ?? "" };
   });
   const clusterId = readTag(first, "cluster") ?? "";
+  const prefix = `${readVolumeKey}=`;
+  const readVolumes = first.tags.flatMap((tag) => (tag.startsWith(prefix) ? [tag.slice(prefix.length)] : []));
   return {
     id,
     clusterId,
@@ -113,8 +119,14 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     ...(service && { service }),
     ...(mode && { mode }),
     ...(image && { image }),
+    ...(readVolumes.length > 0 && { readVolumes }),
     ...(first.tags.includes(scheduledTag) && { isScheduled: true }),
   };
+}
+
+/** Returns the volumes whose data the backup may contain. */
+export function listBackedUpVolumes({ parts, readVolumes = [] }: StoredBackup): readonly string[] {
+  return [...parts.flatMap(({ volume }) => volume ?? []), ...readVolumes];
 }
 
 export function containsLastBackup(snapshots: readonly Snapshot[], { service, slot, time }: LastBackup): boolean {

@@ -1,4 +1,5 @@
 import type { ServiceId, TaskId } from "../../../base/id.ts";
+import { listBackedUpVolumes } from "../../../model/backup/stored-backup.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -9,13 +10,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ClusterViews } from "./cluster-views.ts";
 import { notFoundError, permissionError } from "./errors.ts";
 import { coversStack } from "./images.ts";
-import {
-  listBackedUpVolumes,
-  listReachableVolumes,
-  requireMovableVolumes,
-  requireOwnData,
-  requireOwnRepository,
-} from "./own-data.ts";
+import { listReachableVolumes, requireMovableVolumes, requireOwnData, requireOwnRepository } from "./own-data.ts";
 import { requireOwnLabels, requireOwnStack } from "./own-names.ts";
 import { listNetworkPrivileges, listTaskPrivileges } from "./privileges.ts";
 import { authorizeNewReferences } from "./service-spec.ts";
@@ -73,7 +68,9 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "recoverService": {
       const service = requireService(rows, command.id);
       const backups = "backups" in command ? command.backups : "backup" in command ? [command.backup] : [];
-      requireOwnData(caller, service, [...listReachableVolumes(all, service), ...listBackedUpVolumes(backups)], all);
+      // A backup may contain a volume that the service no longer mounts. A restore would load it into another volume.
+      const volumes = [...listReachableVolumes(all, service), ...backups.flatMap(listBackedUpVolumes)];
+      requireOwnData(caller, service, volumes, all);
       if ("repository" in command) requireOwnRepository(caller, command.repository);
       break;
     }

@@ -1,4 +1,3 @@
-import type { StoredBackup } from "../../../model/backup/stored-backup.ts";
 import { getRepositoryPath } from "../../../model/backup/target.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -38,14 +37,6 @@ export function requireOwnData(caller: Caller, service: Service, volumes: readon
       caller,
       `permission to back up or restore volume ${otherStackVolume}, which is not in the service's stack`,
     );
-}
-
-/**
- * Returns the volumes whose data is in the backups. The service may have stopped mounting such a volume, and a restore
- * would then load its data into the volume that is mounted at the same path.
- */
-export function listBackedUpVolumes(backups: readonly StoredBackup[]): readonly string[] {
-  return backups.flatMap(({ parts }) => parts.flatMap(({ volume }) => volume ?? []));
 }
 
 /** Throws unless the repository holds the backups of one of the caller's stacks. */

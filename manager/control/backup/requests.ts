@@ -85,10 +85,9 @@ export function restoreService(
   const input = { kind, service: current, slot, backup, nodeId } as const;
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
-  return {
-    ...queueRuns(draft, [{ ...getRunSubject(target, service, repository), kind, slot, backup, nodeId }], context),
-    warnings,
-  };
+  const volumes = job.volumes.map(({ name }) => name);
+  const run = { ...getRunSubject(target, service, repository), kind, slot, backup, nodeId, volumes } as const;
+  return { ...queueRuns(draft, [run], context), warnings };
 }
 
 export function cancelRun(draft: Draft, id: string, { now }: Context): CommandResult {

@@ -11,6 +11,7 @@ import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
+import { precondition } from "../check.ts";
 import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
 
@@ -135,6 +136,11 @@ export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica)
   const { kind, backup, nodeId } = run;
   if (backup === undefined || kind === "backup" || kind === "prune") return;
   const { job } = planRestoreJob(draft, { ...replica, kind, backup, nodeId }, run.id);
+  const added = job.volumes.find(({ name }) => run.volumes?.includes(name) === false);
+  if (added !== undefined)
+    throw precondition(
+      `the service has mounted volume ${added.name} since the ${kind} was requested: request it again`,
+    );
   // restic omits a damaged snapshot from its list, so the verification may have selected an older backup.
   const lastBackup = findLastBackup(draft, run);
   const verifies = lastBackup !== undefined && backup.time < lastBackup.time ? { lastBackup } : {};

@@ -6,9 +6,10 @@ import type { BackupCommand } from "../../../model/backup/command.ts";
 import type { BackupJob, InstallJob, JobReport, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
 import { isOutOfSpace } from "../../../model/backup/job.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
-import { findBackups, findNewestBackup } from "../../../model/backup/stored-backup.ts";
+import { findBackups, findNewestBackup, listBackedUpVolumes, toTagValue } from "../../../model/backup/stored-backup.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { findDataNode } from "../../backup/backup-job.ts";
+import { hasStackPrefix } from "../../authz/rbac/stack-owner.ts";
+import { findDataNode, mayStopForBackup, tooFewTasksError } from "../../backup/backup-job.ts";
 import { listVolumes, type Replica } from "../../backup/replica.ts";
 import { checkDestination } from "../../backup/restore-plan.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
@@ -124,6 +125,7 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
     const node = findDataNode(draft, replica);
     if (typeof node === "string" && node !== run.nodeId)
       throw fail("the volumes moved to another node during the backup");
+    if (!mayStopForBackup(draft, replica)) throw fail(tooFewTasksError);
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
   holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica, run) });
@@ -201,7 +203,16 @@ export function applySnapshotList(
 function verifyNewestBackup(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
   const backup = findNewestBackup(findBackups(snapshots, run.service?.name), run.slot, now);
   if (backup === undefined) throw fail(`target ${run.target} has no backup of the service`);
-  startRestoreJob(draft, { ...run, backup, backupId: backup.id }, requireReplica(draft, run));
+  const replica = requireReplica(draft, run);
+  // No user has authorized this run. A deployer who has replaced an admin's mount must not get that volume's data.
+  const stack = run.service?.stack;
+  const mounted = listVolumes(draft, replica, run.nodeId).map(({ name }) => toTagValue(name));
+  const foreign = listBackedUpVolumes(backup).find(
+    (name) => stack !== undefined && !hasStackPrefix(name, stack) && !mounted.includes(name),
+  );
+  if (foreign !== undefined)
+    throw fail(`the newest backup contains volume ${foreign}, which the service no longer mounts: make a new backup`);
+  startRestoreJob(draft, { ...run, backup, backupId: backup.id }, replica);
 }
 
 function requireReplica(draft: Draft, run: BackupRun): Replica {
