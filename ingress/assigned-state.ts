@@ -63,7 +63,7 @@ export function buildProxyState(
       certificates: [...certificates.values()],
       trustedProxies,
       expectsProxyProtocol: expectsProxyProtocol === true,
-      isOutOfService: lacksCertificates || (self?.kind === "self" && "isDrained" in self),
+      isOutOfService: lacksCertificates || (self?.kind === "self" && self.isDrained === true),
       ...(acmeThumbprint !== undefined && { acmeThumbprint }),
     },
     rejections,

@@ -1,31 +1,34 @@
 import { getAllowListFile } from "./allow-list.ts";
 import { renderClientRules } from "./client-rules.ts";
-import type { Backend, Layout } from "./layout.ts";
+import { type Backend, getTaskBackendName, type Layout } from "./layout.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
+import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-guard.ts";
 
 /*
  * The generated configuration uses only features of HAProxy 2.4, which is the oldest version in any supported Linux
  * distribution.
  *
- * Every request passes through HAProxy twice. The edge accepts clients, and opens a new Unix socket connection to the
- * router for each request. The router selects the route and the task, and writes the access log. There are two reasons:
+ * Every request passes through HAProxy twice. The edge accepts clients, selects the route, and sends every response
+ * that needs no task. For each other request, it opens a new Unix socket connection to the router, which selects the
+ * task. There are two reasons:
  *
- * - If a task closes its connection without a response, HAProxy sends status 502 only for the first request of an
- *   HTTP/1 connection. Otherwise it closes the connection or sends REFUSED_STREAM, and logs nothing. Clients then send
- *   the request again, even a POST. In the router, every request is the first.
+ * - If a task closes its connection without a response, HAProxy often closes the client's connection or sends
+ *   REFUSED_STREAM, and logs nothing. Clients then send the request again, even a POST. Releases before April 2024 send
+ *   status 502 only for the first request of a client's HTTP/1 connection, which holds in the router. Later releases
+ *   send it only if the connection to the server is new, which holds in the edge.
  * - HAProxy has one retry counter for all kinds of failure. The router retries failed connections many times, because
  *   nothing has been sent. The edge repeats an idempotent request once.
  *
- * The edge must not depend on the routes. After a reload, the edge of an old worker connects to the newest router.
+ * After a reload, the edge of an old worker connects to the newest router, whose backends have other names. The edge
+ * therefore identifies the route by a key that is derived from the route's ID.
  */
 
 export interface ConfigOptions {
   /** The directory that contains the route map, the certificates and the maintenance pages. */
   readonly configDirectory: string;
   readonly runtimeSocket: string;
-  readonly routerSocket: string;
   /** The addresses to listen on. An IPv6 address is written without brackets. */
   readonly addresses: readonly string[];
   readonly httpPort: number;
@@ -55,7 +58,18 @@ const commonDefaults = [
   "timeout server 1h",
   "timeout tunnel 1h",
   "timeout client-fin 30s",
+  // Cancel and log a request as soon as its client has left, even if the task never responds.
+  "option abortonclose",
 ];
+
+const logSettings = [
+  `log ring@${accessLogRing} len 2048 local0`,
+  "option dontlognull",
+  'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts %B %Ta %si %HM %{+E}[var(txn.url)]"',
+];
+
+/** Carries the route's key from the edge to the router. */
+const routeHeader = "skein-route";
 
 /** Load balancers can request this path with any host name, or with none. */
 const healthPath = "/.well-known/skein/health";
@@ -66,12 +80,14 @@ const healthPath = "/.well-known/skein/health";
  */
 const noResponseStatus = 425;
 const noResponseHeader = "skein-no-response";
+const isNoResponse = `{ res.hdr(${noResponseHeader}) -m found }`;
+const isIdempotent = "{ method GET HEAD OPTIONS PUT DELETE }";
 export const noResponseFile = "no-response.http";
 export const noResponseMessage = `HTTP/1.1 ${noResponseStatus} Too Early\r\n${noResponseHeader}: 1\r\ncontent-length: 0\r\n\r\n`;
 
-/** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
+/** Renders the global settings and the edge's frontend. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
-  const { configDirectory, runtimeSocket, routerSocket, addresses, httpPort, httpsPort, threads } = options;
+  const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
   // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context for every certificate on every
   // `bind` line.
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
@@ -102,22 +118,45 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...(state.routes.some(({ users }) => users !== undefined) ? [renderPasswordScriptLine(configDirectory)] : []),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
-    renderSection("defaults", commonDefaults),
-    renderSection("listen edge", [
-      bind(httpPort),
-      `${bind(httpsPort)} ${tls}`,
-      ...renderClientRules(state),
-      "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
+    renderSection("defaults", [
+      ...commonDefaults,
       "retries 1",
-      `retry-on ${noResponseStatus}`,
-      `http-response return status 502 default-errorfiles if { status ${noResponseStatus} } { res.hdr(${noResponseHeader}) -m found }`,
+      `retry-on ${noResponseStatus} empty-response`,
       "option http-server-close",
       "http-reuse never",
       // The router's timeout must expire first, so that the access log shows status 504.
       "timeout server 61m",
-      `server router unix@${routerSocket}`,
     ]),
-    // These defaults apply to the router and to the backends of the routes.
+    renderSection("frontend edge", [
+      bind(httpPort),
+      `${bind(httpsPort)} ${tls}`,
+      ...logSettings,
+      ...renderClientRules(state),
+      ...renderHealthRules(mapFile),
+      ...renderRoutingRules(state, mapFile),
+      `http-request set-header ${routeHeader} %[var(txn.backend),field(2,:)]`,
+      `http-request disable-l7-retry unless ${isIdempotent}`,
+      ...uploadFrontendRules,
+      // The router has logged every request to which it responds.
+      "http-response set-log-level silent",
+      `http-response return status 502 default-errorfiles if ${isNoResponse}`,
+      "use_backend %[var(txn.backend),field(1,:)]",
+      "default_backend not-found",
+    ]),
+    renderSection(`backend ${httpsRedirectBackend}`, [
+      `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
+    ]),
+    renderSection("backend not-found", [
+      'http-request return status 404 content-type text/plain string "404 page not found\\n"',
+    ]),
+    renderSection(`backend ${uploadTable.name}`, [uploadTable.line]),
+  ].join("");
+}
+
+/** Renders the edge's backends, and then the router with its own defaults and backends. */
+export function renderBackends(layout: Layout, configDirectory: string, routerSocket: string): string {
+  return [
+    ...layout.map((backend) => renderRouteBackend(backend, configDirectory, routerSocket)),
     renderSection("defaults", [
       ...commonDefaults,
       "balance roundrobin",
@@ -125,8 +164,6 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "option redispatch 1",
       "retry-on conn-failure",
       `errorfile 502 ${configDirectory}/${noResponseFile}`,
-      // The edge closes its connection when the client cancels the request.
-      "option abortonclose",
       // Every request is the first on its connection from the edge. By default, HAProxy would open a new connection to
       // the task for such a request.
       "http-reuse always",
@@ -140,20 +177,17 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
     ]),
     renderSection("frontend router", [
       `bind unix@${routerSocket} mode 600`,
-      `log ring@${accessLogRing} len 2048 local0`,
-      "option dontlognull",
-      'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts %B %Ta %si %HM %{+E}[var(txn.url)]"',
-      "http-request set-var(txn.client) req.hdr_ip(x-real-ip)",
-      "http-request set-var(txn.scheme) req.hdr(x-forwarded-proto)",
-      ...renderHealthRules(mapFile),
-      ...renderRoutingRules(state, mapFile),
+      ...logSettings,
+      "http-request set-var(txn.client) req.hdr(x-real-ip)",
+      "http-request set-var(txn.url) base",
+      `http-request set-var(txn.backend) req.hdr(${routeHeader}),map_beg(${configDirectory}/${routeMapFile})`,
+      `http-request del-header ${routeHeader}`,
+      // HAProxy 2.4 can skip the edge's response rules if an upload fails, so do not rely on them for a POST.
+      `http-request set-var(txn.is_final) bool(1) unless ${isIdempotent}`,
+      `http-after-response set-status 502 if { var(txn.is_final) -m found } ${isNoResponse}`,
+      "use_backend %[var(txn.backend)]",
     ]),
-    renderSection(`backend ${httpsRedirectBackend}`, [
-      `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
-    ]),
-    renderSection("backend not-found", [
-      'http-request return status 404 content-type text/plain string "404 page not found\\n"',
-    ]),
+    ...layout.map(renderTaskBackend),
   ].join("");
 }
 
@@ -213,8 +247,6 @@ function renderRoutingRules(state: ProxyState, mapFile: string): readonly string
     `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${routeLookupExpression}`,
     "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
     `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${routeLookupExpression} if { var(txn.domain) -m found }`,
-    "use_backend %[var(txn.backend)]",
-    "default_backend not-found",
   ];
 }
 
@@ -228,12 +260,8 @@ const taskOptions = [
   "pool-purge-delay 250ms",
 ].join(" ");
 
-export function renderBackends(layout: Layout, configDirectory: string): string {
-  return layout.map((backend) => renderBackend(backend, configDirectory)).join("");
-}
-
-function renderBackend(backend: Backend, configDirectory: string): string {
-  const { name, rules, slots } = backend;
+function renderRouteBackend(backend: Backend, configDirectory: string, routerSocket: string): string {
+  const { name, rules } = backend;
   const { lines, checkerLinkFile, maintenancePage } = rules;
   const page = `${configDirectory}/${getPageFile(backend)}`;
   return renderSection(`backend ${name}`, [
@@ -245,6 +273,15 @@ function renderBackend(backend: Backend, configDirectory: string): string {
           `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
         ]),
     ...lines,
+    ...uploadBackendRules,
+    `server router unix@${routerSocket}`,
+  ]);
+}
+
+function renderTaskBackend(backend: Backend): string {
+  const { rules, slots } = backend;
+  return renderSection(`backend ${getTaskBackendName(backend)}`, [
+    ...(rules.taskLines ?? []),
     ...slots.map(
       ({ endpoint, isEnabled }, index) =>
         `server s${index} ${endpoint} ${index === 0 ? "backup" : taskOptions}${isEnabled ? "" : " disabled"}`,

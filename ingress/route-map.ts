@@ -1,9 +1,10 @@
-import type { Layout } from "./layout.ts";
+import { hash } from "node:crypto";
+import { getTaskBackendName, type Layout } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 
 /**
- * Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's URL. The
- * map also holds the other settings that change without a reload.
+ * Maps "scheme://host/path/" to "backend:route key". HAProxy selects the longest key that is a prefix of the request's
+ * URL. The map also holds the router's backend for each route key, and the other settings that change without a reload.
  */
 export type RouteMap = Readonly<Record<string, string>>;
 
@@ -20,8 +21,11 @@ export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: L
   );
   const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
   for (const { id, hosts, path, isHttps, usesAcme } of routes) {
-    const backend = backends.get(id);
-    if (backend === undefined) continue;
+    const name = backends.get(id);
+    if (name === undefined) continue;
+    const routeKey = hash("sha256", id).slice(0, 24);
+    map[routeKey] = getTaskBackendName({ name });
+    const backend = `${name}:${routeKey}`;
     for (const host of hosts) {
       const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
       // Add an HTTPS entry even for a route without TLS. Otherwise, an HTTPS request for this path would match another

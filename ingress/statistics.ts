@@ -59,12 +59,12 @@ export function parseTaskTraffic(csv: string, workerPid: number): readonly TaskT
 export function parseBusySlots(output: string): readonly SlotUsage[] {
   return output.split("\n").flatMap((line) => {
     const [slot = "", , address = "", , , , used] = line.split(" ", 7);
-    return /^b\d+\//.test(slot) && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
+    return slot.includes("-tasks/") && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
   });
 }
 
 /**
- * Parses an access log line, as written by the router's `log-format`. Returns undefined if the request matched no
+ * Parses an access log line, as written by HAProxy's `log-format`. Returns undefined if the request matched no
  * route.
  */
 export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, string>): AccessLogEntry | undefined {
@@ -72,15 +72,22 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
   const routeId = routeIds.get(backend);
   if (routeId === undefined || url.length === 0) return undefined;
   const [status, terminationState = ""] = result.split("/");
+  // The status that HAProxy logs for a request without a response depends on its version, so use the termination state.
+  const hasClientLeft = /^C[CHQ]/.test(terminationState);
+  const hasServerFailed = /^[SK]H/.test(terminationState);
+  // The router has its own line for this request, unless it has closed the connection without a response.
+  const isEdgeLine = task === "unix";
+  if (isEdgeLine && !hasServerFailed) return undefined;
+  // HAProxy 3 logs this for a request that was aborted through the runtime API. The edge has the status that was sent.
+  if (result.startsWith("500/K")) return undefined;
   return {
     routeId,
     time: Math.round(Number(seconds) * 1_000),
     client,
-    // In these states, the client left before the response. The status that HAProxy then logs depends on its version.
-    status: /^C[CHQ]/.test(terminationState) ? -1 : Number(status),
+    status: hasClientLeft ? -1 : hasServerFailed ? 502 : Number(status),
     bytes: Number(bytes),
     durationMs: Number(duration),
-    taskAddress: task === "-" ? undefined : task,
+    taskAddress: task === "-" || isEdgeLine ? undefined : task,
     method,
     url: url.join(" "),
   };

@@ -84,7 +84,7 @@ export class ProxyFiles {
     files.set(`${directory}/${passwordScriptFile}`, passwordScript);
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
     files.set(`${directory}/${noResponseFile}`, noResponseMessage);
-    files.set(this.configFile, frontend + renderBackends(layout, directory));
+    files.set(this.configFile, frontend + renderBackends(layout, directory, `${this.runDirectory}/router.sock`));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
     this.#usedPaths = new Set(files.keys());
   }

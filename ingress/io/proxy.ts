@@ -15,7 +15,7 @@ import {
   renderFrontend,
   routeMapFile,
 } from "../haproxy-config.ts";
-import { createLayout, type Layout, updateLayout } from "../layout.ts";
+import { createLayout, getTaskBackendName, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
 import {
@@ -32,7 +32,7 @@ import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.t
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 
 export interface ProxyOptions
-  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket" | "routerSocket">,
+  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
     Pick<HaproxyProcessOptions, "binary" | "user"> {
   /**
    * The directory for the proxy's files. It should be on a memory-backed file system, and HAProxy's user must have
@@ -151,7 +151,7 @@ export class IngressProxy {
     if (applied === undefined) return [];
     const commands = applied.layout
       .filter(({ routeId, isRetired }) => isRetired !== true && routeId?.startsWith(routeIdPrefix) === true)
-      .map(({ name }) => `show stat ${name} 4 -1`);
+      .map((backend) => `show stat ${getTaskBackendName(backend)} 4 -1`);
     const output = await sendCommand(this.#process.runtimeSocket, ["show info", ...commands].join(";"));
     const [info = "", ...tables] = output.split(/^(?=# pxname)/m);
     if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
@@ -195,7 +195,9 @@ export class IngressProxy {
     ).split("\n\n");
     if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
     const routeIds = new Map(
-      applied.layout.flatMap(({ name, routeId }) => (routeId === undefined ? [] : [[name, routeId] as const])),
+      applied.layout.flatMap(({ name, routeId }) =>
+        routeId === undefined ? [] : [name, getTaskBackendName({ name })].map((key) => [key, routeId] as const),
+      ),
     );
     return lines.flatMap((block) => block.split("\n")).flatMap((line) => parseAccessLogLine(line, routeIds) ?? []);
   }
@@ -333,7 +335,6 @@ export class IngressProxy {
     const paths = {
       configDirectory: this.#files.configDirectory,
       runtimeSocket: this.#process.runtimeSocket,
-      routerSocket: `${this.#files.runDirectory}/router.sock`,
     };
     return {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),

@@ -78,7 +78,7 @@ export interface RouteStatistics extends RouteCounters {
   readonly latencyMs: number;
 }
 
-/** One delivery of a request. A request that the proxy has repeated has two entries. */
+/** A request that the proxy has repeated can have a second entry, with status 502, for the first delivery. */
 export interface AccessLogEntry {
   readonly routeId: string;
   /** Milliseconds since the Unix epoch. */
@@ -88,7 +88,10 @@ export interface AccessLogEntry {
   readonly status: number;
   readonly bytes: number;
   readonly durationMs: number;
-  /** The task's mesh address. Undefined if the proxy responded itself. */
+  /**
+   * The task's mesh address. Undefined if the proxy responded itself. Recent HAProxy versions also omit the address if
+   * the task has closed a reused connection without a response.
+   */
   readonly taskAddress: string | undefined;
   readonly method: string;
   /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
