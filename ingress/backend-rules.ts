@@ -1,3 +1,4 @@
+import { grpcRouteRules, grpcTaskRules } from "./grpc-rules.ts";
 import { getCheckerLinkFile } from "./password-check.ts";
 import type { ProxyRoute } from "./proxy-state.ts";
 
@@ -52,6 +53,8 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   if (isHttp2 === true) {
     // HAProxy sends the `:authority` pseudo-header, which gRPC servers require, only if the URI is absolute.
     taskLines.push("http-request set-uri %[req.hdr(x-forwarded-proto)]://%[req.fhdr(host)]%[pathq]");
+    lines.push(...grpcRouteRules);
+    taskLines.push(...grpcTaskRules);
     taskLines.push("default-server proto h2");
   }
   return {

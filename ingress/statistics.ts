@@ -63,6 +63,12 @@ export function parseBusySlots(output: string): readonly SlotUsage[] {
   });
 }
 
+/** Parses the output of `show sess`, and returns the IDs of the streams that use the slot ("backend/server"). */
+export function parseStreamIds(output: string, slot: string): readonly string[] {
+  const streams = [...output.matchAll(/^(0x[0-9a-f]+): .* be=(\S+) srv=(\S+) /gm)];
+  return streams.flatMap(([, id = "", backend, server]) => (`${backend}/${server}` === slot ? [id] : []));
+}
+
 /**
  * Parses an access log line, as written by HAProxy's `log-format`. Returns undefined if the request matched no
  * route.

@@ -137,7 +137,7 @@ async function runCell(harness, isHaproxy2, { protocol, request, isReused, failu
     };
     failing = failure.fail({ ...delivery, client, loseNode });
   };
-  let failing;
+  let failing = Promise.resolve();
   const tasks = await Promise.all(addresses.map((taskAddress) => startTask(taskAddress, protocol, handle)));
   await serve(tasks);
   const openClients = [];

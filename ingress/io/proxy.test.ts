@@ -275,3 +275,51 @@ test("keeps requests waiting when a crashed replica is removed from the route", 
   await apply([createRoute("shop.test", [healthy])]);
   expect(new Set(await Promise.all(responses))).toEqual(new Set([200]));
 });
+
+test.each([
+  ["two tasks refuse connections", (address) => [2, 3].map((port) => ({ address, port }))],
+  // The kernel rejects a TCP connection to a multicast address at once, as it does for a blackhole route.
+  ["the only task has no route", () => [{ address: "224.0.0.1", port: 80 }]],
+])("keeps a request waiting, and reports the tasks as unreachable, when %s", async (_, listCrashed) => {
+  const { apply, get, proxy } = createProxy();
+  const healthy = await startTask("back");
+  const crashed = listCrashed(healthy.address);
+  await apply([createRoute("shop.test", crashed)]);
+  const response = get("http://shop.test/", { method: "POST" });
+  await expect
+    .poll(() => proxy.getTaskTraffic("shop.test"))
+    .toMatchObject(crashed.map(() => ({ isUnreachable: true, responses: 0 })));
+  await apply([createRoute("shop.test", [healthy])]);
+  expect((await response).body).toBe("back /");
+});
+
+test("sends requests to a task again when its port accepts connections", async () => {
+  const { apply, get, proxy } = createProxy();
+  const task = await startTask("back");
+  await once(task.server.close(), "close");
+  await apply([createRoute("shop.test", [task])]);
+  const response = get("http://shop.test/");
+  await expect.poll(() => proxy.getTaskTraffic("shop.test")).toMatchObject([{ isUnreachable: true }]);
+  task.server.listen(task.port, task.address);
+  expect((await response).body).toBe("back /");
+  await expect
+    .poll(() => proxy.getTaskTraffic("shop.test"))
+    .toMatchObject([{ address: task.address, responses: 1, isUnreachable: false }]);
+});
+
+test("aborts only the requests to the given tasks, even if they were opened before a reload", async () => {
+  const { apply, get, proxy } = createProxy();
+  const [lost, slow] = [await startSlowTask(), await startSlowTask()];
+  await apply([createRoute("a.test", [lost.task]), createRoute("b.test", [slow.task])]);
+  const responses = Promise.all([get("http://a.test/"), get("http://b.test/")]);
+  const [, release] = await Promise.all([lost.arrived, slow.arrived]);
+  // The new worker assigns the backends to the routes in the opposite order.
+  await apply([
+    createRoute("b.test", [slow.task], { isSticky: true }),
+    createRoute("a.test", [await startTask("new")]),
+  ]);
+  await expect.poll(() => proxy.abortRequests(new Set([lost.task.address]))).toBeUndefined();
+  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set([slow.task.address]));
+  release();
+  expect((await responses).map(({ body }) => body)).toEqual(["new /", "slow"]);
+});

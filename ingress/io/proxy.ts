@@ -22,6 +22,7 @@ import {
   parseAccessLogLine,
   parseBackendStatistics,
   parseBusySlots,
+  parseStreamIds,
   parseTaskTraffic,
   type SlotUsage,
 } from "../statistics.ts";
@@ -128,7 +129,11 @@ export class IngressProxy {
    */
   async abortRequests(addresses: ReadonlySet<string>): Promise<void> {
     for (const { workerPid, slot, address } of await this.#listBusySlots()) {
-      if (addresses.has(address)) await this.#process.sendToWorker(workerPid, `shutdown sessions server ${slot}`);
+      if (!addresses.has(address)) continue;
+      const send = (command: string): Promise<string> => this.#process.sendToWorker(workerPid, command);
+      if ((await send(`shutdown sessions server ${slot}`)).trim() === "") continue;
+      // An old worker rejects that command, because its backends are stopped.
+      for (const id of parseStreamIds(await send("show sess"), slot)) await send(`shutdown session ${id}`);
     }
   }
 
