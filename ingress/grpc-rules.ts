@@ -6,28 +6,19 @@
  *
  * - Only a chunked response can have trailers.
  * - An error without a message has its `grpc-status` in the headers, and the stream must end with those headers. A
- *   chunked response would end with an extra, empty frame.
+ *   chunked response would end with an extra, empty frame. HAProxy can skip this rule if the task ends the call while
+ *   the client's stream is still open.
  */
-
-const isTrailersOnly = "{ res.hdr(grpc-status) -m found }";
 
 export const grpcRouteRules: readonly string[] = [
   ".if version_atleast(3.0)",
   "default-server proto h2 max-reuse 0",
-  ".else",
-  // HAProxy can skip the router's rules if the task ends the call while the client's stream is still open. Rebuild such
-  // a response, without its custom metadata.
-  [
-    'http-response deny deny_status 200 content-type application/grpc lf-string "%[var(txn.unset)]"',
-    ...["grpc-status", "grpc-message", "grpc-status-details-bin"].map((name) => `hdr ${name} %[res.fhdr(${name})]`),
-    `if ${isTrailersOnly} { res.hdr(transfer-encoding) -m found }`,
-  ].join(" "),
   ".endif",
 ];
 
 export const grpcTaskRules: readonly string[] = [
   ".if version_before(3.0)",
   "http-response del-header content-length if { res.hdr(content-type) -m beg application/grpc }",
-  `http-response set-header content-length 0 if ${isTrailersOnly}`,
+  "http-response set-header content-length 0 if { res.hdr(grpc-status) -m found }",
   ".endif",
 ];

@@ -83,7 +83,16 @@ const noResponseHeader = "skein-no-response";
 const isNoResponse = `{ res.hdr(${noResponseHeader}) -m found }`;
 const isIdempotent = "{ method GET HEAD OPTIONS PUT DELETE }";
 export const noResponseFile = "no-response.http";
-export const noResponseMessage = `HTTP/1.1 ${noResponseStatus} Too Early\r\n${noResponseHeader}: 1\r\ncontent-length: 0\r\n\r\n`;
+const noResponseBody = "502 Bad Gateway: the application sent no valid response\n";
+export const noResponseMessage = [
+  `HTTP/1.1 ${noResponseStatus} Too Early`,
+  `${noResponseHeader}: 1`,
+  "content-type: text/plain",
+  "cache-control: no-store",
+  `content-length: ${noResponseBody.length}`,
+  "",
+  noResponseBody,
+].join("\r\n");
 
 /** Renders the global settings and the edge's frontend. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
@@ -139,7 +148,9 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...uploadFrontendRules,
       // The router has logged every request to which it responds.
       "http-response set-log-level silent",
-      `http-response return status 502 default-errorfiles if ${isNoResponse}`,
+      // Do not use `return`. While the request is incomplete, HAProxy 2 would send REFUSED_STREAM instead.
+      `http-response set-status 502 if ${isNoResponse}`,
+      `http-response del-header ${noResponseHeader}`,
       "use_backend %[var(txn.backend),field(1,:)]",
       "default_backend not-found",
     ]),

@@ -59,7 +59,7 @@ export function parseTaskTraffic(csv: string, workerPid: number): readonly TaskT
 export function parseBusySlots(output: string): readonly SlotUsage[] {
   return output.split("\n").flatMap((line) => {
     const [slot = "", , address = "", , , , used] = line.split(" ", 7);
-    return slot.includes("-tasks/") && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
+    return /\/s\d+$/.test(slot) && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
   });
 }
 

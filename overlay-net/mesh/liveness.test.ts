@@ -6,6 +6,7 @@ import {
   getBackendNodeIndexes,
   getProbeAddress,
   LivenessTracker,
+  RecentProxyBackends,
   withoutUnresponsiveBackends,
 } from "./liveness.ts";
 
@@ -177,4 +178,23 @@ describe("backend filtering", () => {
       "10.201.3.255",
     ]);
   });
+});
+
+test("lists a removed proxy backend for one more minute", () => {
+  const backends = new RecentProxyBackends();
+  backends.update(["10.200.2.2", "10.200.3.2"], 0);
+  expect([backends.update(["10.200.2.2"], 1_000), backends.update(["10.200.2.2"], 2_000)]).toEqual([
+    ["10.200.3.2"],
+    [],
+  ]);
+  expect([backends.expire(60_999), backends.addresses]).toEqual([false, ["10.200.2.2", "10.200.3.2"]]);
+  expect([backends.expire(61_000), backends.addresses]).toEqual([true, ["10.200.2.2"]]);
+});
+
+test("detects a failed node within four seconds of a requested probe", () => {
+  const nodes = new LivenessTracker();
+  nodes.watch(new Set([2, 3]), 0);
+  run(nodes, [0, 1_000], () => true);
+  nodes.probeNow(new Set([3]), 1_000);
+  expect(run(nodes, [1_000, 6_000], () => false).changes).toEqual(["5000: 3"]);
 });

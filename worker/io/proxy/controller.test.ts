@@ -32,6 +32,7 @@ function createController({ isRunning = false } = {}) {
     isRunning,
     failure: "",
     busy: new Set<string>(),
+    aborts: [] as string[],
     applied: [] as ProxyState[],
     health: [] as ProxyHealth[],
   };
@@ -42,6 +43,12 @@ function createController({ isRunning = false } = {}) {
       fake.isRunning = true;
       return [];
     },
+    async abortRequests(addresses) {
+      if (fake.failure !== "") throw new Error(fake.failure);
+      const endpoints = fake.applied.at(-1)?.routes[0]?.endpoints.map(({ address }) => address);
+      fake.aborts.push(`${[...addresses]} while routing to ${endpoints}`);
+    },
+    getTaskTraffic: async () => [],
     isHealthy: async () => fake.isRunning,
     listBusyAddresses: async () => fake.busy,
     getStatistics: async () => new Map(),
@@ -133,6 +140,26 @@ test("omits tasks on unresponsive nodes unless no other task is left", async () 
     "10.0.2.2",
     "10.0.1.2,10.0.2.2",
   ]);
+});
+
+test("aborts the requests to an unresponsive task once, after it has left the route", async () => {
+  const { controller, fake, update } = createController();
+  await update(createRoutes(["10.0.1.2", "10.0.2.2"]));
+  fake.failure = "HAProxy is reloading";
+  controller.setUnresponsive(new Set(["10.0.1.2"]));
+  await vi.advanceTimersByTimeAsync(0);
+  fake.failure = "";
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
+});
+
+test("fails the health check while the node is drained or lacks a certificate", async () => {
+  const { update } = createController();
+  const self = { kind: "self", isDrained: true } as AssignmentItem;
+  const routes = createRoutes([], {}, { certificates: [{ host: "a.test", fileId: "certificate/a" }] });
+  const file = { kind: "proxyFile", id: "certificate/a", content: "" } as const;
+  const states = [await update(routes, file), await update(routes, file, self), await update(routes)];
+  expect(states.map((state) => state?.isOutOfService)).toEqual([false, true, true]);
 });
 
 test("denies all requests while the password file is missing", async () => {
