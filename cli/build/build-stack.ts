@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Node } from "../../model/api/responses.ts";
 import type { ImageSummary } from "../../model/image/api.ts";
 import { ApiError } from "../api/client.ts";
@@ -10,7 +11,7 @@ import { CliError } from "../error.ts";
 import { findLocalDocker, type LocalDocker, type LocalImage } from "../image/local/docker.ts";
 import { previewPush, pushChangedImage } from "../image/push-image.ts";
 import { withTag } from "../text/image.ts";
-import { toBuildCommand } from "./command-line.ts";
+import { exportsCache, toBuildCommand } from "./command-line.ts";
 import { checkBuild, choosePlatforms, findMissingSource, type ImageBuild, listBuilds, mergeBuilds } from "./plan.ts";
 
 export interface BuildOptions {
@@ -37,17 +38,25 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   if (builds.length === 0 || stored instanceof ApiError) return images;
   const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);
   const localImagesByName = new Map<string, readonly LocalImage[]>();
-  for (const build of builds) {
-    const platforms = choosePlatforms(build, { stack, compose, nodes });
-    localImagesByName.set(build.name, await buildImage(context, build, { docker, platforms, compose }));
-  }
-  for (const [name, variants] of localImagesByName) {
-    const request = { docker, name, stack, images: variants, stored };
-    const { reference, platforms } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
-    images.set(name, {
-      reference,
-      platforms: platforms.map(({ OS: os, Architecture: architecture }) => ({ os, architecture })),
-    });
+  const temporaryTags: string[] = [];
+  try {
+    for (const build of builds) {
+      const platforms = choosePlatforms(build, { stack, compose, nodes });
+      localImagesByName.set(
+        build.name,
+        await buildImage(context, build, { docker, platforms, compose, temporaryTags }),
+      );
+    }
+    for (const [name, variants] of localImagesByName) {
+      const request = { docker, name, stack, images: variants, stored };
+      const { reference, platforms } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
+      images.set(name, {
+        reference,
+        platforms: platforms.map(({ OS: os, Architecture: architecture }) => ({ os, architecture })),
+      });
+    }
+  } finally {
+    await docker.removeTags(temporaryTags);
   }
   return images;
 }
@@ -103,13 +112,18 @@ interface BuildSettings {
   readonly docker: LocalDocker;
   readonly platforms: readonly string[];
   readonly compose: Compose;
+  /** The temporary tag of each build is appended to this array. The caller removes the tags after the push. */
+  readonly temporaryTags: string[];
 }
+
+const cacheExportHint =
+  "cache_to needs Docker Buildx, and a builder that can export a cache. If Docker reports that cache export is not supported, run `docker buildx create --use`.";
 
 /** Builds each platform separately, because Docker's classic image store cannot hold a multi-platform image. */
 async function buildImage(
   { terminal, environment }: Context,
   { name, service, section }: ImageBuild,
-  { docker, platforms, compose }: BuildSettings,
+  { docker, platforms, compose, temporaryTags }: BuildSettings,
 ): Promise<readonly LocalImage[]> {
   const images: LocalImage[] = [];
   for (const platform of platforms.length > 0 ? platforms : [undefined]) {
@@ -118,14 +132,30 @@ async function buildImage(
       platforms.length > 1 ? withPlatformSuffix(tag, platform ?? "") : tag,
     );
     terminal.printLine(`Building ${subject}`);
-    const command = toBuildCommand(section, { tags, platform, secrets: compose.secrets, environment });
+    // Find the result by a tag that only this build writes. The image's own name may still refer to a previous build,
+    // or to a concurrent build of another checkout.
+    const temporaryTag = `skein-build:${randomBytes(8).toString("hex")}`;
+    temporaryTags.push(temporaryTag);
+    const command = toBuildCommand(section, {
+      tags: [...tags, temporaryTag],
+      platform,
+      secrets: compose.secrets,
+      environment,
+      hasBuilderAlias: docker.hasBuilderAlias(),
+    });
     const exitCode = await docker.runAttached(command.args, command);
     if (exitCode !== 0) {
+      const hint = exportsCache(section) ? `\n${cacheExportHint}` : "";
       throw new CliError(
-        `failed to build ${subject} (service ${service}): docker build exited with code ${exitCode}; nothing was deployed`,
+        `failed to build ${subject} (service ${service}): docker build exited with code ${exitCode}; nothing was deployed${hint}`,
       );
     }
-    const image = await docker.inspect(tags[0] ?? name);
+    const image = await docker.inspect(temporaryTag).catch((error: unknown) => {
+      if (!(error instanceof CliError && /no such image/i.test(error.message))) throw error;
+      throw new CliError(
+        `failed to build ${subject} (service ${service}): the builder did not load the image into Docker at ${docker.host}; nothing was deployed. Unset DOCKER_BUILDKIT, and set BUILDX_BUILDER to a builder that \`docker buildx ls\` lists`,
+      );
+    });
     const architecture = platform?.split("/")[1] ?? image.Architecture;
     if (image.Architecture !== architecture) {
       throw new CliError(

@@ -80,6 +80,35 @@ describe("stack deploy", () => {
     expect(getTask("web")?.Placement?.Platforms?.map(({ Architecture }) => Architecture)).toEqual(expected);
   });
 
+  test("deploys nothing when the builder leaves the previous image in the engine", async () => {
+    const { deploy, docker, getImage } = await setUp({ web: { build: "." } });
+    await deploy();
+    const first = getImage("web");
+    docker.write("container-builder", "");
+    expect(await deploy()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("did not load the image") });
+    expect(getImage("web")).toBe(first);
+  });
+
+  test.each([
+    ["the builder alias", {}, { aliases: { builder: "buildx" } }, {}, "buildx build --load"],
+    ["BUILDX_BUILDER", {}, {}, { BUILDX_BUILDER: "multi" }, "buildx build --load"],
+    ["an exported cache", { cache_to: ["type=gha"] }, {}, {}, "buildx build --load"],
+    ["an inline cache", { cache_to: ["type=inline"] }, {}, {}, "build"],
+    ["the legacy builder", {}, { aliases: { builder: "buildx" } }, { DOCKER_BUILDKIT: "0" }, "build"],
+  ])(
+    "chooses the build command for %s, and removes its temporary tag",
+    async (_, build, config, variables, command) => {
+      const { run, docker, directory } = await setUp({ web: { build } });
+      writeFileSync(join(directory, "config.json"), JSON.stringify(config));
+      const environment = { ...variables, DOCKER_CONFIG: directory };
+      expect(await run(["stack", "deploy", "--detach", "shop"], { environment })).toMatchObject({ exitCode: 0 });
+      const calls = docker.takeCalls();
+      const [tag] = /skein-build:\w+/.exec(calls.join()) ?? [];
+      expect(calls).toContainEqual(expect.stringContaining(`.test ${command} --tag=shop_web:latest --tag=${tag} `));
+      expect(calls.at(-1)).toContain(`image rm --no-prune ${tag}`);
+    },
+  );
+
   test("fails when Docker builds for the wrong architecture", async () => {
     const { deploy, docker } = await setUp({ web: { build: ".", platform: "linux/arm64" } });
     docker.write("arm64.json", JSON.stringify({ Id: "sha256:1", Architecture: "amd64" }));
@@ -181,7 +210,13 @@ describe("the docker build command", () => {
       variables: { HOME: "/home/ann", FROM_SHELL: "yes" },
       readText: () => undefined,
     });
-    const target = { tags: ["app:1"], platform: undefined, secrets: compose.secrets, environment: {} };
+    const target = {
+      tags: ["app:1"],
+      platform: undefined,
+      secrets: compose.secrets,
+      environment: {},
+      hasBuilderAlias: false,
+    };
     return toBuildCommand(compose.services?.["web"]?.build ?? {}, target);
   }
 

@@ -17,6 +17,8 @@ interface BuildTarget {
   readonly platform: string | undefined;
   readonly secrets: Compose["secrets"];
   readonly environment: Variables;
+  /** Whether `docker build` is an alias for Buildx, as after `docker buildx install`. */
+  readonly hasBuilderAlias: boolean;
 }
 
 /**
@@ -37,7 +39,8 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
   ];
   const ulimits = Object.entries(section.ulimits ?? {}).map(([name, { soft, hard }]) => `${name}=${soft}:${hard}`);
   const args = [
-    "build",
+    // Without --load, a builder other than the engine's own keeps the image only in its cache.
+    ...(usesSelectedBuilder(section, target) ? ["buildx", "build", "--load"] : ["build"]),
     ...toFlags("tag", target.tags),
     ...toFlags("platform", [target.platform]),
     ...toFlags("file", [inline === undefined ? file : "-"]),
@@ -52,9 +55,6 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
     ...(section.no_cache ? ["--no-cache"] : []),
     ...(section.pull ? ["--pull"] : []),
     ...buildKitArgs,
-    // Pass --load if a custom builder is selected. Without that flag, a custom builder keeps the image only in its own
-    // cache.
-    ...(target.environment["BUILDX_BUILDER"] ? ["--load"] : []),
     "--",
     context,
   ];
@@ -67,6 +67,18 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
     ...secrets.environment,
   };
   return { args, environment, input: inline };
+}
+
+/** Whether `cache_to` has a cache type that the engine's own builder rejects with the classic image store. */
+export function exportsCache({ cache_to: caches = [] }: Build): boolean {
+  return caches.some((cache) => cache !== "" && !cache.split(",").includes("type=inline"));
+}
+
+/** Whether the build runs on the selected Buildx builder. Plain `docker build` ignores `docker buildx use`. */
+function usesSelectedBuilder(section: Build, { environment, hasBuilderAlias }: BuildTarget): boolean {
+  if (exportsCache(section)) return true;
+  const isBuildKitDisabled = /^(?:0|f|false)$/i.test(environment["DOCKER_BUILDKIT"] ?? "");
+  return !isBuildKitDisabled && (hasBuilderAlias || Boolean(environment["BUILDX_BUILDER"]));
 }
 
 /** Passes each secret's value in an environment variable, because other users can read a process's arguments. */

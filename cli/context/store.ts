@@ -11,6 +11,9 @@ import { formatSshUrl, parseSshAddress, type SshAddress, skeinSocket } from "../
 type Environment = Context["environment"];
 type JsonObject = Readonly<Record<string, unknown>>;
 
+/** The metadata field that names the previous local context. The docker CLI ignores this field, but preserves it. */
+const localContextKey = "SkeinLocalContext";
+
 export function hasContext(name: string, environment: Environment): boolean {
   return existsSync(getMetadataPath(name, environment));
 }
@@ -43,9 +46,18 @@ export function writeSshContext(name: string, managers: readonly SshAddress[], e
   });
 }
 
-/** Selects the context as the current context for both the skein and docker CLIs. */
+/**
+ * Selects the context as the current context for both the skein and docker CLIs. A remote context records the local
+ * context that it replaces, so that builds keep using the same engine.
+ */
 export function useContext(name: string, environment: Environment): void {
   if (name !== "default") requireContext(name, environment);
+  const localName = readLocalContextName(environment);
+  if (localName !== undefined && !isLocalContext(name, environment)) {
+    const metadataPath = getMetadataPath(name, environment);
+    const stored = readJson(metadataPath);
+    writeJson(metadataPath, { ...stored, Metadata: { ...Object(stored["Metadata"]), [localContextKey]: localName } });
+  }
   const path = getConfigPath(environment);
   writeJson(path, { ...readJson(path), currentContext: name === "default" ? undefined : name });
 }
@@ -53,6 +65,24 @@ export function useContext(name: string, environment: Environment): void {
 /** Returns the name of the context that was selected with `context use`. */
 export function readCurrentContextName(environment: Environment): string {
   return String(readJson(getConfigPath(environment))["currentContext"] || "default");
+}
+
+/** Returns the current context if it is local, or else the local context that was selected before it. */
+export function readLocalContextName(environment: Environment): string | undefined {
+  const name = readCurrentContextName(environment);
+  try {
+    if (isLocalContext(name, environment)) return name;
+    const recorded: unknown = Object(readJson(getMetadataPath(name, environment))["Metadata"])[localContextKey];
+    return typeof recorded === "string" ? recorded : undefined;
+  } catch {
+    return undefined; // A damaged context must not prevent the user from selecting another context.
+  }
+}
+
+function isLocalContext(name: string, environment: Environment): boolean {
+  if (name === "default") return true;
+  const { docker } = Object(readJson(getMetadataPath(name, environment))["Endpoints"]);
+  return String(docker?.Host).startsWith("unix://");
 }
 
 export function listContextNames(environment: Environment): readonly string[] {

@@ -1,4 +1,9 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { getContextDirectory } from "../api/docker-context.ts";
+import { useContext, writeSshContext } from "../context/store.ts";
+import { parseSshAddress } from "../ssh/address.ts";
 import { setUpImageTest } from "./test/setup.ts";
 
 const push = ["image", "push", "app"];
@@ -56,6 +61,34 @@ describe("image push", () => {
     docker.write("selected", "none");
     await run(push, { environment: { ...environment, DOCKER_CONFIG: directory } });
     expect(docker.takeCalls().at(-1)).toBe(`${expected} image inspect --format={{json .}} -- app:latest`);
+  });
+
+  test.each([
+    ["the previous context", ["colima", "one", "two"], [], "colima"],
+    ["another engine if the previous engine is stopped", ["one"], ["desktop-linux", "default"], "colima"],
+    [
+      "the previous context if no engine is running",
+      ["colima", "one"],
+      ["colima", "desktop-linux", "default"],
+      "colima",
+    ],
+    ["the default context if it was the previous context", ["one"], [], "default"],
+  ])("reads the image from %s, after a cluster's context was selected", async (_, selected, stopped, expected) => {
+    const { run, docker, directory } = await setUpImageTest();
+    const environment = { DOCKER_CONFIG: directory, DOCKER_HOST: "" };
+    for (const Name of ["colima", "desktop-linux"]) {
+      const meta = getContextDirectory(Name, "meta", environment);
+      mkdirSync(meta, { recursive: true });
+      const Endpoints = { docker: { Host: `unix://${directory}/${Name}.sock` } };
+      writeFileSync(join(meta, "meta.json"), JSON.stringify({ Name, Endpoints }));
+    }
+    for (const name of ["one", "two"]) writeSshContext(name, [parseSshAddress("ssh://m1.test")], environment);
+    for (const name of selected) useContext(name, environment);
+    for (const name of stopped) docker.write(`stopped-${name}`, "");
+    // The command fails because the image is missing, so it never connects to an engine.
+    docker.write("selected", "none");
+    await run(push, { environment });
+    expect(docker.takeCalls().at(-1)).toContain(`context:${expected} image inspect`);
   });
 });
 

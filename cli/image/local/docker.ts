@@ -1,9 +1,11 @@
 import { type StdioOptions, spawn } from "node:child_process";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { assertPresent } from "../../../base/assert.ts";
 import { readContextEndpoint } from "../../api/docker-context.ts";
 import { getDockerConfigDirectory, readFileIfExists } from "../../api/tls.ts";
 import type { Context } from "../../command.ts";
+import { listContextNames, readLocalContextName } from "../../context/store.ts";
 import { CliError } from "../../error.ts";
 import { skeinSocket } from "../../ssh/address.ts";
 
@@ -22,7 +24,11 @@ export interface LocalImage {
 interface RunOptions {
   readonly environment?: Environment;
   readonly input?: string | undefined;
+  /** Replaces the command's signal, which aborts on Ctrl-C. */
+  readonly signal?: AbortSignal;
 }
+
+const shortCommandTimeoutMs = 10_000;
 
 /**
  * The user's local Docker Engine. It is accessed through the `docker` command, because that command supports every kind
@@ -48,6 +54,28 @@ export class LocalDocker {
   /** Writes the image's archive to an open file. */
   async save(id: string, descriptor: number): Promise<void> {
     await this.#run(["image", "save", id], "export the image", descriptor);
+  }
+
+  /** Removes tags, even after Ctrl-C. Ignores errors, because a failed build has not created its tag. */
+  async removeTags(tags: readonly string[]): Promise<void> {
+    const signal = AbortSignal.timeout(shortCommandTimeoutMs);
+    // Keep the parent images, because they are the legacy builder's cache.
+    await this.#spawn(["image", "rm", "--no-prune", ...tags], "pipe", { signal }).catch(() => undefined);
+  }
+
+  /** Whether `docker build` is an alias for Buildx, as after `docker buildx install`. */
+  hasBuilderAlias(): boolean {
+    try {
+      return readConfig(this.#environment).aliases?.builder === "buildx";
+    } catch {
+      return false; // docker also ignores an invalid config file, and prints a warning.
+    }
+  }
+
+  async isRunning(): Promise<boolean> {
+    const signal = AbortSignal.any([this.#context.signal, AbortSignal.timeout(shortCommandTimeoutMs)]);
+    const result = await this.#spawn(["version"], "pipe", { signal }).catch(() => undefined);
+    return result?.exitCode === 0;
   }
 
   /** Whether the address belongs to skeind. False if the daemon does not respond. */
@@ -78,9 +106,14 @@ export class LocalDocker {
   #spawn(
     args: readonly string[],
     stdio: StdioOptions,
-    { environment, input, onOutput }: RunOptions & { readonly onOutput?: (text: string) => void } = {},
+    {
+      environment,
+      input,
+      onOutput,
+      signal = this.#context.signal,
+    }: RunOptions & { readonly onOutput?: (text: string) => void } = {},
   ): Promise<{ readonly exitCode: number; readonly stdout: string; readonly stderr: string }> {
-    const { signal, directory: cwd } = this.#context;
+    const { directory: cwd } = this.#context;
     const child = spawn("docker", args, { env: { ...this.#environment, ...environment }, stdio, signal, cwd });
     const output = { stdout: "", stderr: "" };
     for (const name of ["stdout", "stderr"] as const) {
@@ -122,28 +155,37 @@ export async function findLocalDocker(context: Context): Promise<LocalDocker> {
     const isRemote = /^(?:tcp|https?|ssh):/.test(docker.host);
     if (!isRemote || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
   }
-  // Docker Desktop does not always listen on the default socket, so check for the context that it creates.
-  const hasDesktop = resolveHost({ ...environmentWithoutHost, DOCKER_CONTEXT: desktopContext }) !== "";
-  return new LocalDocker(context, {
-    ...environmentWithoutHost,
-    DOCKER_CONTEXT: hasDesktop ? desktopContext : "default",
-  });
+  // Docker Desktop, Colima and rootless Docker do not listen on the default socket. Each creates a context instead.
+  const names = [
+    readLocalContextName(environment) ?? [],
+    "desktop-linux",
+    "default",
+    listContextNames(environment),
+  ].flat();
+  const engines = [...new Set(names)]
+    .map((name) => new LocalDocker(context, { ...environmentWithoutHost, DOCKER_CONTEXT: name }))
+    .filter(({ host }) => host.startsWith("unix://"));
+  if (engines.length > 1) for (const engine of engines) if (await engine.isRunning()) return engine;
+  return assertPresent(engines[0], "the default context");
 }
-
-const desktopContext = "desktop-linux";
 
 /** Returns the address that the docker CLI uses in this environment. */
 function resolveHost(environment: Environment): string {
   if (environment["DOCKER_HOST"]) return environment["DOCKER_HOST"];
   try {
-    const name = environment["DOCKER_CONTEXT"] || readCurrentContext(environment) || "default";
+    const name = environment["DOCKER_CONTEXT"] || readConfig(environment).currentContext || "default";
     return name === "default" ? "unix:///var/run/docker.sock" : readContextEndpoint(name, environment).host;
   } catch {
     return ""; // Ignore the error here, because docker reports it when it runs.
   }
 }
 
-function readCurrentContext(environment: Environment): string | undefined {
+interface DockerConfig {
+  readonly currentContext?: string;
+  readonly aliases?: { readonly builder?: string };
+}
+
+function readConfig(environment: Environment): DockerConfig {
   const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
-  return (JSON.parse(text) as { readonly currentContext?: string }).currentContext; // The cast follows Docker's format.
+  return JSON.parse(text) as DockerConfig; // The cast follows Docker's format.
 }

@@ -5,7 +5,8 @@ import { getDigest } from "../local/exported-image.ts";
 
 /**
  * The fake `docker` script. `build` selects the image that was prepared for the --platform value. `inspect` and `save`
- * then return that image.
+ * then return that image. The file `container-builder` selects a builder that creates tags only with --load. The file
+ * `stopped-NAME` stops the engine of a context.
  */
 const script = `#!/bin/sh
 cd "$(dirname "$0")"
@@ -13,9 +14,13 @@ echo "\${DOCKER_HOST:-context:$DOCKER_CONTEXT} $*" >>calls
 case "$1 $2" in
   build*)
     [ ! -e fails ] || { printf "\\033[91mstep 2 failed\\r\\n" >&2; exit 17; }
-    for arg; do case $arg in --platform=linux/*) echo "\${arg#*/}" >selected;; esac; done;;
-  "image inspect") cat "$(cat selected).json" 2>/dev/null || { echo "Error: No such image: $5" >&2; exit 1; };;
+    [ ! -e container-builder ] || [ "$3" = --load ] || exit 0
+    for arg; do case $arg in --platform=linux/*) echo "\${arg#*/}" >selected;; --tag=*) : >"tag-\${arg##*:}";; esac; done;;
+  "image inspect")
+    case $5 in skein-build:*) [ -e "tag-\${5#*:}" ];; esac && cat "$(cat selected).json" 2>/dev/null ||
+      { echo "Error: No such image: $5" >&2; exit 1; };;
   "image save") cat "\${3#sha256:}.tar";;
+  "version ") [ ! -e "stopped-$DOCKER_CONTEXT" ];;
   version*) cat components;;
 esac
 `;
