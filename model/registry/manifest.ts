@@ -9,6 +9,8 @@ import { imageLimits } from "../image/limits.ts";
 
 const indexTypes: readonly string[] = [mediaTypes.index, "application/vnd.docker.distribution.manifest.list.v2+json"];
 const manifestTypes: readonly string[] = [mediaTypes.manifest, "application/vnd.docker.distribution.manifest.v2+json"];
+/** The annotations with which an index entry refers to another manifest. The engine pulls both manifests together. */
+const subjectAnnotations: readonly string[] = ["vnd.docker.reference.digest", "io.containerd.manifest.subject"];
 
 /** A manifest or an index, with the digest that the caller has computed for it. */
 export interface ManifestDocument {
@@ -68,6 +70,24 @@ export function describeImage(
     ...includedManifests.flatMap(({ document }) => listBlobs(document)),
   ];
   return { mediaType, blobs: deduplicateBlobs(blobs), platforms: includedManifests.map(({ platform }) => platform) };
+}
+
+/**
+ * Returns the text of an index without the attestations that are not in `stored`, or undefined if it has no such
+ * entries. With the containerd image store, Docker Engine 29.1 and later fails a pull if an attestation is missing.
+ */
+export function omitMissingAttestations(
+  index: ManifestDocument,
+  stored: readonly BlobDescriptor[],
+): string | undefined {
+  const { fields } = parseDocument(index);
+  const entries: readonly unknown[] = Array.isArray(fields["manifests"]) ? fields["manifests"] : [];
+  const manifests = entries.filter((entry) => {
+    const { digest, annotations } = toObject(entry);
+    const hasSubject = subjectAnnotations.some((name) => name in toObject(annotations));
+    return !hasSubject || stored.some((blob) => blob.digest === digest);
+  });
+  return manifests.length === entries.length ? undefined : JSON.stringify({ ...fields, manifests });
 }
 
 function listBlobs(document: ManifestDocument): readonly BlobDescriptor[] {

@@ -176,6 +176,9 @@ test("caches nothing and lets each engine pull the image when a layer is corrupt
   const image = await create("corrupt", digest);
   expect([await getOutcomes("corrupt", 5), getLayers()]).toEqual([running(5), ["broken"]]);
   for (const { engine } of nodes) expect(engine.calls).toContain(`pull ${image}`);
+  expect(await run("service ps --no-trunc corrupt")).toContain(
+    "pulled from the registry, because the image cache failed",
+  );
   expect(JSON.stringify((await manager.request("GET", "/skein/v1/images")).body)).not.toContain(digest);
 });
 

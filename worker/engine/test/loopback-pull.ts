@@ -6,6 +6,7 @@ import type { PullRequest } from "../engine.ts";
 interface Descriptor {
   readonly digest: string;
   readonly platform?: { readonly architecture: string };
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 interface Manifest {
@@ -35,6 +36,9 @@ export async function pullFromLoopback(reference: string, request: PullRequest, 
     if (manifest.manifests !== undefined) {
       const match = manifest.manifests.find(({ platform }) => platform?.architecture === "amd64");
       if (match === undefined) throw new Error("no matching manifest for linux/amd64 in the manifest list entries");
+      // Docker Engine 29.1 and later also fetches the attestations of the selected manifest.
+      for (const { digest, annotations } of manifest.manifests)
+        if (annotations?.["vnd.docker.reference.digest"] === match.digest) await get("manifests", digest);
       manifest = JSON.parse(`${await get("manifests", match.digest)}`);
     }
     const id = manifest.config?.digest ?? "";

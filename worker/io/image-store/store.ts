@@ -20,6 +20,7 @@ import { BlobCollector } from "./collector.ts";
 import { BlobFetcher, type FetchRequest, SourcesUnavailableError } from "./fetcher.ts";
 import { type ImageAccessGrant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
 import { Replicator } from "./replicator.ts";
+import { toPullableImage } from "./served-index.ts";
 import { serveDownload, serveUpload } from "./transfers.ts";
 
 export interface NodeImageStoreOptions extends Pick<BlobStoreOptions, "directory" | "spaceOf"> {
@@ -131,7 +132,7 @@ export class NodeImageStore {
    */
   async serve(
     request: ServeRequest,
-    pull: (access: RegistryAccess, signal: AbortSignal) => Promise<void>,
+    pull: (access: RegistryAccess & { readonly digest: string }, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
     const { digest, repository, onDownload } = request;
     const image = this.#images.get(digest);
@@ -151,7 +152,14 @@ export class NodeImageStore {
     };
     try {
       signal.throwIfAborted();
-      await this.#track(this.#registry.withAccess(grant, (access) => pull(access, signal)));
+      await this.#track(
+        toPullableImage(digest, grant).then((served) => {
+          signal.throwIfAborted();
+          return this.#registry.withAccess(served.grant, (access) =>
+            pull({ ...access, digest: served.digest }, signal),
+          );
+        }),
+      );
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {

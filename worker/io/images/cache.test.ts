@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { getEngineImageName } from "../../../model/image/engine-name.ts";
+import { mediaTypes } from "../../../model/image/image.ts";
 import { type AssignmentItem, getItemKey, type SelfItem, type TaskItem } from "../../../model/task/assignment.ts";
 import { taskWith } from "../../test/sample.ts";
-import { sampleImage, TestNode } from "../image-store/test/nodes.ts";
-import { ImageManager } from "./manager.ts";
+import { digestOf, sampleImage, TestNode } from "../image-store/test/nodes.ts";
+import { ImageManager, type PullStatus } from "./manager.ts";
 
 /* The engine cannot reach the registry, so only the cache provides the image. */
 
@@ -31,7 +32,7 @@ function createManager(...items: readonly AssignmentItem[]): ImageManager {
     ...{ store: node.store, log: () => undefined, signal },
     assignments: () => assignments,
     waitFor: () => Promise.resolve(),
-    call: () => Promise.resolve({ action: "useEngine" }),
+    call: () => Promise.resolve({ action: "useStore", blobCount: 0 }),
   });
 }
 
@@ -50,4 +51,34 @@ test("uses the cache for the temporary task of a restore or volume move", async 
   await images.ensure(task, signal);
   await images.ensure(other, signal);
   expect(images.getEngineName(task)).toBe(name);
+});
+
+test("serves an index whose attestation is not cached to an engine that fetches attestations", async () => {
+  const manifests = [
+    { digest: image.digest, platform: { os: "linux", architecture: "amd64" } },
+    { digest: digestOf(Buffer.from("attestation")), annotations: { "vnd.docker.reference.digest": image.digest } },
+  ];
+  const index = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: mediaTypes.index, manifests }));
+  const root = { digest: digestOf(index), mediaType: mediaTypes.index };
+  const holder = new TestNode();
+  await holder.hold(image);
+  await holder.upload(index);
+  const item = image.item([holder]);
+  const indexed = {
+    ...task,
+    ...taskWith("t1", { Image: `registry.example/app@${root.digest}` }),
+    storedImage: root.digest,
+  };
+  const images = createManager({ ...item, ...root, blobs: [{ ...root, size: index.length }, ...item.blobs] }, indexed);
+  await images.ensure(indexed, signal);
+  expect([...node.engine.images]).toEqual([getEngineImageName("app", root.digest)]);
+});
+
+test("leaves a warning on a task whose image came from the registry because the cache failed", async () => {
+  const holder = new TestNode();
+  holder.isReachable = false;
+  node.engine.registry.add(task.spec.ContainerSpec.Image);
+  const statuses: PullStatus[] = [];
+  await createManager(image.item([holder]), task).ensure(task, signal, (status) => statuses.push(status));
+  expect(statuses.at(-1)?.warning).toMatch(/^pulled from the registry, because the image cache failed: ./);
 });

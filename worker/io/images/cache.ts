@@ -81,9 +81,14 @@ export class ImageCache {
 
   /**
    * Tries to pull the task's image through the cache. Throws only if the signal aborts or the engine is unavailable.
-   * After any other failure, the caller must fall back to a normal pull by the engine.
+   * After any other failure, the caller must fall back to a normal pull by the engine, and `onFailure` receives the cause.
    */
-  async pull(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"]): Promise<CacheOutcome> {
+  async pull(
+    task: TaskItem,
+    signal: AbortSignal,
+    onStatus: PullContext["onStatus"],
+    onFailure: (reason: string) => void,
+  ): Promise<CacheOutcome> {
     const { assignments, log } = this.#options;
     const image = task.spec.ContainerSpec.Image;
     const { digest } = parseRegistryReference(image);
@@ -105,10 +110,11 @@ export class ImageCache {
       }
     } catch (error) {
       if (signal.aborted || isEngineError(error, "away")) throw error;
-      log("info", "failed to get an image from the image cache; pulling it directly from the registry", {
+      log("warn", "failed to get an image from the image cache; pulling it directly from the registry", {
         image,
         reason: getErrorMessage(error),
       });
+      onFailure(getErrorMessage(error));
       return error instanceof SourcesUnavailableError ? "unreachable" : "absent";
     }
     for (const id of this.#imageNamesByTask.keys())

@@ -110,7 +110,7 @@ export class ImageManager {
     if (pushedImage !== undefined) {
       const storedImages = assertPresent(this.#storedImages, "the image store");
       if (id === undefined) await storedImages.pull({ image, digest: pushedImage }, signal, onStatus);
-    } else if (id === undefined) await this.#pullMissingImage(context);
+    } else if (id === undefined) return onStatus(await this.#pullMissingImage(context));
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
     onStatus({});
   }
@@ -135,15 +135,27 @@ export class ImageManager {
 
   /**
    * Pulls an image that is not on the node, using the cluster's image cache if possible. If a pull is rate-limited or
-   * stalls, it is retried until the task is stopped.
+   * stalls, it is retried until the task is stopped. Returns the final status of the pull.
    */
-  async #pullMissingImage(context: PullContext): Promise<void> {
+  async #pullMissingImage(context: PullContext): Promise<PullStatus> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
     let retryStatus: PullStatus = {};
+    let fallbackStatus: PullStatus = {};
+    const onCacheFailure = (reason: string): void => {
+      fallbackStatus = { warning: `pulled from the registry, because the image cache failed: ${reason}` };
+    };
     for (let stallCount = 0; ; ) {
-      const cached = await this.#cache?.pull(task, signal, (status) => onStatus({ ...retryStatus, ...status }));
-      if (cached === "pulled") return await this.#recordUse(task);
+      const cached = await this.#cache?.pull(
+        task,
+        signal,
+        (status) => onStatus({ ...retryStatus, ...status }),
+        onCacheFailure,
+      );
+      if (cached === "pulled") {
+        await this.#recordUse(task);
+        return {};
+      }
       // Another node may have cached the image during the backoff.
       if (await this.#awaitBackoff(context)) continue;
       try {
@@ -153,7 +165,8 @@ export class ImageManager {
           stallMs: backoffDelay(stallTimeoutRangeMs, stallCount),
           onProgress: (progress) => onStatus({ ...retryStatus, progress }),
         });
-        return this.#recordTagCheck(task, false);
+        this.#recordTagCheck(task, false);
+        return fallbackStatus;
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         if (isRateLimitError(error)) continue;

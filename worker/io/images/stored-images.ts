@@ -94,11 +94,13 @@ export class StoredImagePuller {
       if (!blob.mediaType.endsWith("+json"))
         request.onProgress?.({ id: getLayerId(blob.digest), status: "Downloading", current, total: blob.size });
     };
+    let servedDigest = digest;
     await this.#store.serve({ digest, repository, signal: request.signal, onDownload }, async (access, signal) => {
       const credentials = { username: "skein", password: access.token, serveraddress: access.address };
       // The engine requires padding, which Node's base64url encoding omits.
       const registryAuth = btoa(JSON.stringify(credentials)).replaceAll("+", "-").replaceAll("/", "_");
-      const source = `${access.address}/${repository}@${digest}`;
+      servedDigest = access.digest;
+      const source = `${access.address}/${repository}@${servedDigest}`;
       await this.#engine.pull(source, { ...request, signal, registryAuth });
       await this.#engine.tagImage(source, name);
     });
@@ -107,7 +109,7 @@ export class StoredImagePuller {
     // Remove the image names that refer to the loopback registry. A crash may have left names with an old registry
     // port, so remove those names too.
     for (const imageName of await this.#engine.imageNames(name))
-      if (isEngineImageName(imageName) && imageName.endsWith(`/${repository}@${digest}`))
+      if (isEngineImageName(imageName) && imageName.endsWith(`/${repository}@${servedDigest}`))
         await this.#engine.untagImage(imageName);
   }
 }
