@@ -1,6 +1,5 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { rmSync, writeFileSync } from "node:fs";
 import { notificationGroups } from "../../netlink/notifications.ts";
 import { diffConfig, parseDump, type WireguardConfig } from "../../wireguard/config.ts";
 import { getTunnelAddress, getTunnelNamespacePath, wireguardLink as link } from "../../wireguard/tunnel.ts";
@@ -9,6 +8,7 @@ import { ensureNamespace, isNamespace, removeNamespace } from "../host/namespace
 import { closeSocket, openNetlinkSocket, receive, runInNamespace, subscribe } from "../kernel/ffi.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { addWireguardLink } from "./commands.ts";
+import { getAddConfigCommand } from "./config-file.ts";
 
 export interface DeviceOptions {
   readonly host: NetworkStack;
@@ -111,21 +111,20 @@ export class WireguardDevice {
     const observedConfig = await this.observe();
     if (observedConfig.port !== config.port) await requireFreePort(config.port);
     const { text, removedKeys } = diffConfig(observedConfig, config, this.#appliedConfig);
-    if (text !== "") {
-      // The keys are passed in a file, because command-line arguments are visible to all users.
-      const file = `${this.#options.keyDir}/change.conf`;
-      writeFileSync(file, text, { mode: 0o600 });
-      await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));
-    }
+    if (text !== "") await runWithTimeout(this.#path, getAddConfigCommand(link, this.#options.keyDir), text);
     if (removedKeys.length > 0)
       await this.#wg(this.#path, "set", link, ...removedKeys.flatMap((key) => ["peer", key, "remove"]));
     this.#appliedConfig = config;
   }
 
   #wg(namespace: string | undefined, ...args: readonly string[]): Promise<string> {
-    // Without the timeout, wg would wait forever for a hung wireguard-go.
-    return runInNamespace(namespace, () => run(["timeout", "20", "wg", ...args]));
+    return runWithTimeout(namespace, ["wg", ...args]);
   }
+}
+
+/** Without the timeout, wg would wait forever for a hung wireguard-go. */
+function runWithTimeout(namespace: string | undefined, argv: readonly string[], input?: string): Promise<string> {
+  return runInNamespace(namespace, () => run(["timeout", "20", ...argv], input));
 }
 
 /** Checks the port first, because wireguard-go fails silently if the port is in use. */
