@@ -45,6 +45,10 @@ async function main(): Promise<void> {
     process.stdout.write(usage);
     return;
   }
+  if (process.platform !== "linux")
+    throw new Error(
+      'this command needs Linux: run it in a container, as described in "Install on servers" in README.md',
+    );
   const chosenFormats = values.all === true ? formats : values.format.map(parseFormat);
   const chosenArchitectures = values.all === true ? architectures : values.arch.map(parseArchitecture);
   for (const { tool, fix } of chosenFormats) {
