@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { MoveSource } from "../../../worker/io/volumes/move/source.ts";
@@ -110,3 +111,35 @@ test("restarts the task on the source node if the target node's disk fills up du
     execFileSync("umount", ["--lazy", disk]);
   }
 });
+
+test.each(["m1", "w1", "w2"])(
+  "finishes returning the task's writes when %s restarts during the return",
+  async (victim) => {
+    const { start } = MemoryEngine.prototype;
+    vi.spyOn(MemoryEngine.prototype, "start").mockImplementation(async function (this: MemoryEngine, ...values) {
+      if (this !== world.node("w2").engine) return await start.apply(this, values);
+      writeFileSync(world.path("w2", "db_data", "order"), "acknowledged");
+      throw new EngineError("refused", "illegal instruction");
+    });
+    const { verify } = MoveSource.prototype;
+    const [reached, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    let calls = 0;
+    vi.spyOn(MoveSource.prototype, "verify").mockImplementation(function (this: MoveSource, operation, signal) {
+      // The second call belongs to the return, which has already replaced the old copy at that point.
+      if (++calls !== 2) return verify.call(this, operation, signal);
+      reached.resolve();
+      return abortable(stopped.promise, signal).then(() => verify.call(this, operation, signal));
+    });
+    await world.startMove("db", "w2");
+    await reached.promise;
+    await world.node(victim).stop();
+    stopped.resolve();
+    await world.start(victim);
+    const { State, From, Error: error } = await world.untilMoveEnds("db");
+    expect(State).toBe("failed");
+    // The return is abandoned only if a node was marked as down.
+    if (From !== "w1") expect(error).toContain(`moving the data back failed: node ${victim} is down`);
+    else await world.untilRunningOn("db", "w1");
+    expect(readFileSync(world.path(From, "db_data", "order"), "utf8")).toBe("acknowledged");
+  },
+);
