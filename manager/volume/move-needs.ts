@@ -51,7 +51,7 @@ export function findOutsideDataProblem(
   if (leftBehind.length === 0) return undefined;
   const cause = `data outside the named volumes would stay on ${hostname}: ${describeOutsideData(leftBehind)}`;
   const label = formatVolumeIgnoreLabel(leftBehind, spec);
-  return `${cause}; copy that data into a named volume, or accept leaving it with the service label ${label}`;
+  return `${cause}; copy that data out of the container and then move it into a named volume, or accept leaving it with the service label ${label}`;
 }
 
 const kernelPaths = /^\/(proc|sys|dev)(\/|$)/;
