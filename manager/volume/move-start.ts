@@ -9,7 +9,7 @@ import type { StartingMove } from "../../model/volume/move.ts";
 
 /* Decides whether a task has started on the target of a move. */
 
-export type StartState =
+type StartState =
   /** `unneeded`: the replica is not supposed to run, for example because the service is stopped. */
   | { readonly kind: "unneeded" | "running" }
   /** `unplaced`: the scheduler rejects the target although the target is ready. */
