@@ -13,6 +13,7 @@ import { findClusterBackupProblems, findServiceBackupProblems } from "../../back
 import { findCertificateProblems } from "./certificate-problem.ts";
 import { findFollowProblems } from "./follow-problem.ts";
 import { findHoldProblems } from "./hold-problem.ts";
+import { findImageProblems } from "./image-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
@@ -43,6 +44,7 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
     ...findProxyProblems(view),
+    ...findImageProblems(view),
     ...checkRestore(view),
     ...[...view.backupTargets()].flatMap((target) => findClusterBackupProblems(view, target, now)),
   ];
