@@ -198,6 +198,8 @@ export interface SwarmState {
   readonly hasLeader: boolean;
   /** Whether this node is a manager that has no disk space for the Raft log. If so, `appliedRows` is out of date. */
   readonly isDiskFull?: boolean;
+  /** The last entry of this manager's Raft log. */
+  readonly lastLogEntry?: { readonly term: number; readonly index: number };
   /** A message that names the managers whose disks are known to be too full for the Raft log. */
   readonly fullDisks?: string | undefined;
   readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];

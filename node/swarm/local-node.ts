@@ -150,6 +150,7 @@ export class SwarmNode implements NodeBackend {
       clusterId: identity.clusterId,
       controlAvailable: manager?.isReady === true,
       hasLeader: manager?.hasLeader === true,
+      ...(manager !== undefined && { lastLogEntry: manager.raft.status().lastEntry }),
       ...(manager?.fullDisks !== undefined && { isDiskFull: manager.isDiskFull, fullDisks: manager.fullDisks }),
       remoteManagers: listRemoteManagers(membership.member),
     };

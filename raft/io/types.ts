@@ -189,6 +189,8 @@ export interface RaftStatus {
   readonly commitIndex: number;
   /** All entries up to this index are in this member's state machine. */
   readonly appliedIndex: number;
+  /** The last entry of this member's log. The log with the higher term, or else the higher index, is more up to date. */
+  readonly lastEntry: { readonly term: number; readonly index: number };
   /**
    * The members of the cluster.
    *

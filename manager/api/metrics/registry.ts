@@ -43,6 +43,8 @@ export class Metrics {
       "directory",
     ]),
     logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
+    logTerm: this.#gauge("skein_manager_raft_last_term", "Term of the last entry in this manager's Raft log"),
+    logIndex: this.#gauge("skein_manager_raft_last_index", "Index of the last entry in this manager's Raft log"),
     running: this.#gauge("skein_service_tasks_running", "Number of running tasks per service, excluding jobs", [
       "service",
     ]),
@@ -72,11 +74,13 @@ export class Metrics {
   async text(query = new URLSearchParams()): Promise<string> {
     const { build: _, ...current } = this.#gauges;
     for (const gauge of Object.values(current)) gauge.reset();
-    const { local, role, nodeId = "", clusterId = "", isDiskFull } = this.#node.state();
+    const { local, role, nodeId = "", clusterId = "", isDiskFull, lastLogEntry } = this.#node.state();
     if (nodeId !== "") current.node.set({ node_id: nodeId, swarm_id: clusterId }, 1);
     current.isManager.set(role === "manager" ? 1 : 0);
     current.isLocked.set(local === "locked" ? 1 : 0);
     current.logFull.set(isDiskFull ? 1 : 0);
+    current.logTerm.set(lastLogEntry?.term ?? 0);
+    current.logIndex.set(lastLogEntry?.index ?? 0);
     const leader = this.#node.presumedLeader();
     current.isLeader.set(leader === undefined ? 0 : 1);
     const view = leader?.manager.view();

@@ -28,6 +28,7 @@ class FakeRaft {
         leaderId: 1,
         commitIndex: 0,
         appliedIndex: 0,
+        lastEntry: { term: 0, index: 0 },
         members: [],
         diskFull: false,
       }) as const,

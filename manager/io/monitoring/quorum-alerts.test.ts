@@ -92,9 +92,11 @@ test("sends no alert for repeated elections that each take less than 30 seconds"
   }
 });
 
-test("sends no alert while the cluster boots", async () => {
+test("gives a booting cluster two minutes to elect a leader before it sends an alert", async () => {
   await start(1, Number.NEGATIVE_INFINITY);
-  expect(await watch(600)).toEqual([]);
+  await start(2, Number.NEGATIVE_INFINITY);
+  expect(await watch(120)).toEqual([]);
+  expect(await watch(600)).toEqual([lost("m1")]);
 });
 
 test("sends no alert if another manager has a leader", async () => {

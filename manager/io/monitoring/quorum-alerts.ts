@@ -37,6 +37,8 @@ const periodMs = 5_000;
  * during a rolling restart of the managers.
  */
 const alertDelayMs = 30_000;
+/** The delay for a manager that has had no leader since it started. After a power failure, hosts boot at different speeds. */
+const bootAlertDelayMs = 120_000;
 /**
  * The delay between one manager's attempt to send the alert and the next manager's attempt. The delay is longer than
  * the check interval plus the webhook timeout, so that each manager can see whether the previous manager delivered the
@@ -54,12 +56,14 @@ const retryDelays = { first: 10_000, max: 300_000 } as const;
  */
 export class QuorumAlerts {
   readonly #port: QuorumAlertsPort;
+  readonly #startedAt: number;
   #sent: SentQuorumAlert | undefined;
   #hadLeader = false;
   #backoff: { readonly until: number; readonly ms: number } | undefined;
 
   constructor(port: QuorumAlertsPort) {
     this.#port = port;
+    this.#startedAt = port.clock.monotonic();
   }
 
   /**
@@ -90,15 +94,16 @@ export class QuorumAlerts {
     if (clock.monotonic() < (this.#backoff?.until ?? Number.NEGATIVE_INFINITY)) return;
     // Require a leader in two consecutive checks, so that a short-lived leader does not resolve the alert.
     if (hasLeader && isUnchanged) await this.#resolve(signal);
-    // Skip the alert if this manager has had no leader since it started. Its list of webhooks may be out of date,
-    // because it has not applied the Raft log yet.
-    else if (since !== undefined && Number.isFinite(since)) await this.#alert(clock.monotonic() - since, signal);
+    else if (since !== undefined) await this.#alert(since, signal);
   }
 
-  async #alert(leaderlessMs: number, signal: AbortSignal): Promise<void> {
+  async #alert(lostAt: number, signal: AbortSignal): Promise<void> {
     const { view, status, ping, clock, leaderlessSince } = this.#port;
+    const [start, delayMs] = Number.isFinite(lostAt) ? [lostAt, alertDelayMs] : [this.#startedAt, bootAlertDelayMs];
+    const leaderlessMs = clock.monotonic() - start;
+    // After a restart, the webhooks come from the entries that this manager had recorded as committed.
     const unnotifiedWebhooks = [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id));
-    if (leaderlessMs < alertDelayMs || unnotifiedWebhooks.length === 0) return;
+    if (leaderlessMs < delayMs || unnotifiedWebhooks.length === 0) return;
     const { id: selfId, members } = status();
     const since = this.#sent?.since ?? Math.round(clock.now() - leaderlessMs);
     const managers = await Promise.all(
@@ -114,7 +119,7 @@ export class QuorumAlerts {
     // unreachable.
     if (managers.some(({ reply }) => (reply?.leaderAddress ?? "") !== "")) return;
     const rank = managers.filter(({ id, reply }) => id < selfId && reply !== undefined).length;
-    if (leaderlessMs < alertDelayMs + rank * staggerMs) return;
+    if (leaderlessMs < delayMs + rank * staggerMs) return;
     const problem = describeQuorumLoss({
       since,
       self: managers.find(({ id }) => id === selfId)?.name ?? "",

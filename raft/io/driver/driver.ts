@@ -152,6 +152,7 @@ export class Driver implements RaftNode {
       ...(leaderAddress === undefined ? {} : { leaderAddress }),
       commitIndex: commit,
       appliedIndex: this.#core.appliedIndex,
+      lastEntry: { term: this.#core.termAt(this.#core.lastIndex) ?? 0, index: this.#core.lastIndex },
       members: this.#members.list(this.#core.config).map((listed) => {
         const fullDirectory = this.#getFullDirectory(listed.id);
         const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
