@@ -28,6 +28,7 @@ import {
 } from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
+import { HaproxyUpdates } from "./haproxy-updates.ts";
 import { PasswordCheckers } from "./password-checkers.ts";
 import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
@@ -50,6 +51,7 @@ export class IngressProxy {
   readonly #options: ProxyOptions;
   readonly #files: ProxyFiles;
   readonly #process: HaproxyProcess;
+  readonly #updates: HaproxyUpdates;
   readonly #passwordCheckers: PasswordCheckers;
   #appliedSnapshot: AppliedSnapshot | undefined;
   /**
@@ -74,6 +76,7 @@ export class IngressProxy {
     const { configDirectory, configFile, runDirectory } = this.#files;
     this.#passwordCheckers = new PasswordCheckers({ ...options, configDirectory, runDirectory });
     this.#process = new HaproxyProcess({ binary: options.binary, user: options.user, configFile, runDirectory });
+    this.#updates = new HaproxyUpdates(this.#process, options.log);
     this.#appliedSnapshot = this.#files.loadApplied();
   }
 
@@ -110,9 +113,8 @@ export class IngressProxy {
   }
 
   async #isWorkerCurrent(): Promise<boolean> {
-    return (
-      this.#appliedSnapshot !== undefined && (await this.#process.findWorker()) === this.#appliedSnapshot.workerPid
-    );
+    const pid = this.#appliedSnapshot?.workerPid;
+    return pid !== undefined && (await this.#process.findWorker()) === pid && !(await this.#updates.needsReload(pid));
   }
 
   /**

@@ -182,7 +182,7 @@ export class ProxyController {
     const driver = await this.#load();
     if (!mustApply && (await driver.isHealthy())) return;
     if (!mustApply && this.#lastAttemptedAssignments !== undefined)
-      this.#options.log("warn", "HAProxy has exited; restarting it");
+      this.#options.log("warn", "HAProxy has exited or was updated; restarting it");
     const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses);
     const all = [...rejections, ...(await driver.apply(state))];
     this.#acmeThumbprint = state.acmeThumbprint;

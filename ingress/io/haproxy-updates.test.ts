@@ -1,0 +1,44 @@
+import { execFileSync } from "node:child_process";
+import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { expect, test } from "vitest";
+import { IngressProxy } from "./proxy.ts";
+import { createProxy, createRoute, startTask } from "./test/harness.ts";
+
+/** Starts a proxy from private copies of HAProxy and of OpenSSL's library. */
+async function startFromCopies() {
+  const { options, get, getWorkerPid, warnings } = createProxy();
+  const directory = `${dirname(options.directory)}/package`;
+  mkdirSync(directory);
+  const installed = execFileSync("sh", ["-c", 'command -v "$0"', options.binary], { encoding: "utf8" }).trim();
+  const [ssl = ""] = /\/\S+\/libssl\.so\S*/.exec(execFileSync("ldd", [installed], { encoding: "utf8" })) ?? [];
+  const files = { binary: `${directory}/haproxy`, library: `${directory}/${basename(ssl)}` };
+  copyFileSync(installed, files.binary);
+  copyFileSync(ssl, files.library);
+  const binary = `${directory}/start`;
+  writeFileSync(binary, `#!/bin/sh\nLD_LIBRARY_PATH=${directory} exec ${files.binary} "$@"\n`, { mode: 0o755 });
+  const proxy = new IngressProxy({ ...options, binary });
+  const serve = async (name: string) =>
+    proxy.apply({ routes: [createRoute("a.test", [await startTask(name)])], certificates: [], trustedProxies: [] });
+  await serve("first");
+  return { files, proxy, serve, get, getWorkerPid, warnings };
+}
+
+test.each(["binary", "library"] as const)("reloads HAProxy when a package update replaces its %s", async (kind) => {
+  const { files, proxy, serve, get, getWorkerPid } = await startFromCopies();
+  expect(await proxy.isHealthy()).toBe(true);
+  copyFileSync(files[kind], `${files[kind]}.new`);
+  renameSync(`${files[kind]}.new`, files[kind]);
+  expect(await proxy.isHealthy()).toBe(false);
+  await serve("second");
+  expect(readFileSync(`/proc/${getWorkerPid()}/maps`, "utf8")).toContain(`${files[kind]}\n`);
+  expect([await proxy.isHealthy(), (await get("http://a.test/")).body]).toEqual([true, "second /"]);
+});
+
+test("keeps updating the running HAProxy while its binary is missing", async () => {
+  const { files, proxy, serve, get, warnings } = await startFromCopies();
+  rmSync(files.binary);
+  await serve("second");
+  expect([await proxy.isHealthy(), (await get("http://a.test/")).body]).toEqual([true, "second /"]);
+  expect(warnings).toEqual([expect.stringContaining("failed to reload HAProxy after an update")]);
+});
