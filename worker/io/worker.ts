@@ -503,7 +503,8 @@ class WorkerImpl implements Worker {
       this.#imageStore.update(this.#assignments);
     if (first || (this.#hasCompleteAssignments && changes.some(({ kind }) => kind === "backupJob")))
       this.backups.update([...this.#assignments.values()].filter((item) => item.kind === "backupJob"));
-    if (first || changes.some(isProxyItem)) this.#proxy?.update(this.#assignments);
+    // The proxy's health check depends on the node's own item.
+    if (first || changes.some((item) => isProxyItem(item) || item.kind === "self")) this.#proxy?.update(this.#assignments);
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
