@@ -129,8 +129,8 @@ export interface TaskStatus {
    */
   readonly blocked?: BlockedReason;
   /**
-   * Describes an image pull problem that is not fatal for the task. Either the pull is being retried, or the task uses
-   * the node's cached image.
+   * Describes an image pull problem that is not fatal for the task. The pull is being retried, the task uses the
+   * node's cached image, or the cluster's image cache has failed.
    */
   readonly imageWarning?: string;
   readonly containerId?: string;

@@ -504,7 +504,8 @@ class WorkerImpl implements Worker {
     if (first || (this.#hasCompleteAssignments && changes.some(({ kind }) => kind === "backupJob")))
       this.backups.update([...this.#assignments.values()].filter((item) => item.kind === "backupJob"));
     // The proxy's health check depends on the node's own item.
-    if (first || changes.some((item) => isProxyItem(item) || item.kind === "self")) this.#proxy?.update(this.#assignments);
+    if (first || changes.some((item) => isProxyItem(item) || item.kind === "self"))
+      this.#proxy?.update(this.#assignments);
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);

@@ -51,7 +51,7 @@ describe("verification", () => {
     }
     expect(await node.run(job)).toMatchObject({ state: "complete", isUncached: true });
     expect(readdirSync(`${node.directory}/state/temporary-caches`)).toEqual([]);
-  }, 120_000);
+  });
 
   test("fails when the repository lacks the last good backup", async () => {
     const job = { ...(await createBackup()), verifies: { lastBackup: { ...lastBackup, time: 2_000 } } };
