@@ -131,6 +131,8 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...commonDefaults,
       "retries 1",
       `retry-on ${noResponseStatus} empty-response`,
+      // Pooled connections to the router would save CPU time. But a reload closes them, and HAProxy 2 does not retry
+      // after a connection reset, so requests would fail.
       "option http-server-close",
       "http-reuse never",
       // The router's timeout must expire first, so that the access log shows status 504.
