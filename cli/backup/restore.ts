@@ -29,7 +29,6 @@ export const restore = command({
       "skein backup restore --backup k3v9 shop_db",
       "Restore a specific backup, using an ID from 'skein backup ls shop_db'",
     ],
-    ["skein backup restore --from shop_db shop_postgres", "Restore a backup from before the service was renamed"],
   ],
   next: "check the data, and then remove the previous volumes with 'docker volume rm' on their node",
   flags: restoreFlags,

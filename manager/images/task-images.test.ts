@@ -105,10 +105,13 @@ test("lets a node that runs an older version pull a cached image from the origin
 test("makes the service's image available to the container that verifies a backup", () => {
   scenario.deploy("shop_db", "a", { stack: "shop", options: "replicas=0" });
   const draft = createDraft(scenario.world.state);
+  const service = draft.serviceByName("shop_db");
+  const Labels = { ...service.spec.Labels, "skein.backup.verify-command": "check" };
+  draft.put("service", { ...service, spec: { ...service.spec, Labels } });
   const run = {
     ...{ id: "run", meta: newMeta(0), kind: "verify", state: "running", slot: 1, nodeId: "w4" },
     service: { id: draft.serviceByName("shop_db")?.id },
-    job: { id: "job", spec: { kind: "restore", checkCommand: ["check"] } },
+    job: { id: "job", spec: { kind: "restore", checkCommand: "check" } },
   };
   draft.put("backupRun", run as unknown as BackupRun);
   const jobs = [...computeItems(draft, asId("w4")).values()].filter((item) => item.kind === "backupJob");

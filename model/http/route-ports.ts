@@ -46,6 +46,10 @@ export function withOlderRoutePorts(
   after: ConfiguredService,
 ): ConfiguredService {
   const { spec, specVersion, previousSpec, previousSpecVersion } = before;
+  // Return early without reading the tasks, so that scaling a large service stays cheap.
+  const routes = [spec, after.spec, previousSpec ?? spec].map((each) => getServiceSettings(each).routes);
+  if (before.olderRoutePorts === undefined && routes.every(({ length }) => length === 0)) return after;
+  if (after.specVersion === specVersion && isSame(routes[0], routes[1])) return after;
   const versions = new Map<number, TaskVersion>();
   // A held update can create tasks from its previous spec at any time, so these versions matter even without tasks.
   if (isHeld(after)) {

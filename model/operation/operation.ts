@@ -3,6 +3,7 @@ import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
 import type { View } from "../cluster/view.ts";
 import { getHostname } from "../node/description.ts";
 import { isCanaryPhase } from "../release/hold.ts";
+import { releaseLabels } from "../release/release-command.ts";
 import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
@@ -64,12 +65,19 @@ type DataOperation = Operation & { readonly id: string; readonly slot: number };
 function listUpdateOperations(view: OperationView, service: Service): readonly Operation[] {
   const update = getUpdateOperation(service);
   // A release command outlives its update, because a rollback or another update never interrupts the command.
-  const running = [...view.tasksOfService(service.id)].filter((task) => runsReleaseCommand(view, task));
+  const tasks = mayHaveReleaseTask(service) ? [...view.tasksOfService(service.id)] : [];
+  const running = tasks.filter((task) => runsReleaseCommand(view, task));
   const isCurrent = running.some(({ id }) => id === service.updateStatus?.hold?.releaseTaskId);
   if (isCurrent) return [{ kind: "release", name: "the release command" }];
   const earlier: readonly Operation[] =
     running.length === 0 ? [] : [{ kind: "release", name: "the previous release command" }];
   return update === undefined ? earlier : [...earlier, update];
+}
+
+/** Spares the planner from reading all tasks of a service that has never had a release command. */
+function mayHaveReleaseTask({ spec, previousSpec, revisions = [] }: Service): boolean {
+  const specs = [spec, previousSpec ?? spec, ...revisions.map((revision) => revision.spec)];
+  return specs.some(({ Labels }) => Labels[releaseLabels.command] !== undefined);
 }
 
 /** Returns the service's unfinished update. Without the tasks, a release command counts as not started. */

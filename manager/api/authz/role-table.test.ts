@@ -34,7 +34,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
-    GET /skein/v1/services/{}/move
+    GET /skein/v1/services/{}/move                 GET /skein/v1/services/{}/operations
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
   deploy: `
     POST /auth                      GET /distribution/{}/json
@@ -78,7 +78,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
-    DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/backup
+    DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
+    POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };

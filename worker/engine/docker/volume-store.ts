@@ -246,7 +246,9 @@ function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): stri
 
 /** The mark is stored next to `_data`, in the directory that the engine deletes when the volume is removed. */
 function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
-  return Driver === "local" && basename(Mountpoint) === "_data" ? join(dirname(Mountpoint), "skein.json") : undefined;
+  return Driver === "local" && basename(Mountpoint) === "_data"
+    ? join(dirname(Mountpoint), "skein-mark.json")
+    : undefined;
 }
 
 /** A damaged mark is treated as missing, so that the leader writes the mark again. */
