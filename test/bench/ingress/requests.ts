@@ -84,7 +84,7 @@ async function startProxies(traefik: string, started: number[]): Promise<readonl
   appendFileSync(`${lab.host("client").runDirectory}/hosts`, `${address} ${host}\n`);
 
   const config = `${runDirectory}/ingress/config`;
-  const [, endpoint] = /^ {2}server \w+ (\S+:3000)$/m.exec(readFileSync(`${config}/haproxy.cfg`, "utf8")) ?? [];
+  const [, endpoint] = /^ {2}server \w+ (\S+:3000) /m.exec(readFileSync(`${config}/haproxy.cfg`, "utf8")) ?? [];
   const [pem] = globSync(`${config}/*.pem`);
   const bare = `${defaults}listen site\n bind :8443 ssl crt ${pem}\n server task ${endpoint}\n`;
   const routes = {
