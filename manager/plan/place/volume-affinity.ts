@@ -1,12 +1,13 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
+import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getServingService, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
@@ -59,11 +60,34 @@ export class SlotVolumeLocator {
     this.#locators.set(specVersion, locator);
     const tasks = this.#tasksBySlot.in(slot);
     const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? this.#service.homes?.[slot]);
-    if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
+    if (location.kind !== "anywhere") return location;
+    const nodeId = this.#findSharingNode(tasks, { spec, specVersion });
+    if (nodeId !== undefined) return { kind: "node", nodeId };
+    if (location.preferred.length === 0) return location;
     // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
     // which would otherwise draw every later attempt to the same node.
     const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
-    return { ...location, preferred: location.preferred.filter((nodeId) => !triedNodes.has(nodeId)) };
+    return { ...location, preferred: location.preferred.filter((id) => !triedNodes.has(id)) };
+  }
+
+  /**
+   * A replica and a release command use their volumes at the same time. If one of them is about to create a volume, the
+   * other must use the same node, or each would write to its own copy.
+   */
+  #findSharingNode(
+    tasks: readonly Task[],
+    { spec, specVersion }: Pick<Task, "spec" | "specVersion">,
+  ): NodeId | undefined {
+    const isRelease = specVersion === 0; // See `getReleaseOrCanaryFields`.
+    const sources = getNodeVolumeSources(spec);
+    return tasks.find((other) => {
+      if ((other.release !== undefined) === isRelease || !isLive(other) || !isAssigned(other)) return false;
+      const node = other.nodeId === undefined ? undefined : this.#view.node(other.nodeId);
+      // A replica that never manages to start must not block the update that moves it elsewhere.
+      if (node === undefined || (other.restart !== undefined && !satisfiesConstraints(getConstraints(spec), node)))
+        return false;
+      return getNodeVolumeSources(other.spec).some((source) => sources.includes(source));
+    })?.nodeId;
   }
 }
 
