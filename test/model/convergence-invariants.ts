@@ -4,7 +4,7 @@ import { shouldRestart } from "../../manager/plan/reconcile/restart.ts";
 import type { State } from "../../manager/store/state.ts";
 import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
-import { getServingService } from "../../model/release/hold.ts";
+import { getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { findActiveRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, isLive, isSuccessor, isTerminal, type Task } from "../../model/task/task.ts";
@@ -18,8 +18,11 @@ import { assertInvariant } from "./invariant.ts";
  */
 export function checkConverged(state: State): void {
   for (const task of state.tasks()) checkDesiredState(state, task);
-  for (const service of state.services()) {
-    const tasks = [...state.tasksOfService(service.id)];
+  for (const service of [...state.services()].map(getServingService)) {
+    const allTasks = [...state.tasksOfService(service.id)];
+    const tasks = service.removedAt === undefined ? allTasks.filter(isReplica) : allTasks;
+    // A first deploy has no replicas until its release command has succeeded.
+    if (service.removedAt === undefined && isHeld(service) && service.previousSpec === undefined) continue;
     if (service.removedAt === undefined) {
       checkSlotsFilled(state, service, tasks);
       checkUpdateFinished(state, service, tasks);

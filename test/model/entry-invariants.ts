@@ -9,7 +9,7 @@ import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
-import { getServingService } from "../../model/release/hold.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import {
   compareStates,
@@ -20,6 +20,8 @@ import {
   isTerminal,
   type Task,
 } from "../../model/task/task.ts";
+import { isMoveActive } from "../../model/volume/move.ts";
+import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../scheduler/filter.ts";
 import { countGenericResources, getName } from "../../scheduler/generic-resources.ts";
@@ -50,7 +52,9 @@ function checkStateAdvances(old: Task, task: Task): void {
     !isLaterState(task.desiredState, old.desiredState),
     `the desired state of ${task.id} went back to ${task.desiredState}`,
   );
-  assertInvariant(old.nodeId === undefined || old.nodeId === task.nodeId, `${task.id} changed its node`);
+  // A task that waits for its volume follows the data.
+  const isWaiting = old.homeId !== undefined && compareStates(from, "assigned") < 0;
+  assertInvariant(old.nodeId === undefined || isWaiting || old.nodeId === task.nodeId, `${task.id} changed its node`);
 }
 
 /** Checks that a replacement task starts only after its restart delay has passed and the previous task has stopped. */
@@ -102,7 +106,7 @@ function checkPlacement(state: State, task: Task): void {
   if (node === undefined) return;
   const { Placement = {} } = task.spec;
   assertInvariant(
-    node.status.state === "ready" && node.spec.Availability === "active",
+    node.status.state === "ready" && (node.spec.Availability === "active" || awaitsMove(state, task)),
     `${task.id} was placed on an unavailable node`,
   );
   assertInvariant(
@@ -188,11 +192,12 @@ function getNames(task: Task | undefined): readonly string[] {
 }
 
 function checkTaskCounts(state: State, service: Service): void {
-  const tasks = [...state.tasksOfService(service.id)];
+  const allTasks = [...state.tasksOfService(service.id)];
   assertInvariant(
-    !isStopped(service.spec) || !tasks.some(isLive),
+    !isStopped(service.spec) || !allTasks.some(isLive),
     `${service.spec.Name} is stopped and has live tasks`,
   );
+  const tasks = allTasks.filter(isReplica);
   const mode = getMode(service.spec.Mode);
   if (mode.kind === "replicated-job" || mode.kind === "global-job") {
     checkJobLimits(service, tasks);
@@ -287,7 +292,7 @@ function checkNodeAllowed(state: State, task: Task): void {
   const isDown = node?.status.state === "down";
   const isKnown = task.away !== undefined || compareStates(task.status.state, "assigned") < 0;
   assertInvariant(
-    !isDown || isKnown || task.desiredState === "ready",
+    !isDown || isKnown || task.desiredState === "ready" || task.release !== undefined,
     `${task.id} is not marked away even though its node is down`,
   );
   // If a task is waiting for the node that has its volume, the task has not been placed on that node yet.
@@ -296,9 +301,16 @@ function checkNodeAllowed(state: State, task: Task): void {
   const mayLinger =
     service !== undefined && node !== undefined && mayStayOnDrainedNode(service, task) && !isImmediateDrain(node);
   assertInvariant(
-    isDown || isWaiting || !isDrained || mayLinger,
+    isDown || isWaiting || !isDrained || mayLinger || awaitsMove(state, task) || task.release !== undefined,
     `${task.id} is live on the drained node ${task.nodeId}`,
   );
+}
+
+/** Whether the task may use a drained node until its volumes have been moved. */
+function awaitsMove(state: State, { serviceId, slot }: Task): boolean {
+  const service = state.service(serviceId);
+  if (service === undefined) return false;
+  return movesVolumesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === slot);
 }
 
 /**

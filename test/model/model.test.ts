@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { soakSize } from "../../raft/test/soak.ts";
 import { runSeed } from "./run.ts";
 
@@ -10,11 +10,17 @@ import { runSeed } from "./run.ts";
 
 const seed = process.env["SEED"];
 const first = Number(seed ?? 0);
-const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sample: 200, full: 2_000 })) : 1;
 const perTest = 25;
-const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
-test.each(starts)("upholds all invariants in random histories, starting from seed %i", (start) => {
-  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
-    expect(runSeed(item)).toBe(undefined);
+describe.each([
+  { subject: "placement", hasStorage: false, size: soakSize({ sample: 200, full: 2_000 }) },
+  { subject: "data and permissions", hasStorage: true, size: soakSize({ sample: 100, full: 5_000 }) },
+])("$subject", ({ hasStorage, size }) => {
+  const runs = seed === undefined ? Number(process.env["RUNS"] ?? size) : 1;
+  const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
+
+  test.each(starts)("upholds all invariants in random histories, starting from seed %i", (start) => {
+    for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
+      expect(runSeed(item, hasStorage)).toBe(undefined);
+  });
 });

@@ -2,7 +2,8 @@ import type { TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
 import { Random } from "../../raft/test/random.ts";
 import { InvariantViolation } from "./invariant.ts";
 import { generateOperations } from "./operation.ts";
-import { ClusterSimulation } from "./simulation.ts";
+import { ClusterSimulation, type SimulationOptions } from "./simulation.ts";
+import { generateStorageOperations } from "./storage/histories.ts";
 
 /**
  * The three planning modes under test. The first mode is the default. The second mode plans each replica slot
@@ -18,9 +19,9 @@ const planningModes: readonly TestLeaderOptions[] = [
  * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all
  * invariants held.
  */
-export function runSeed(seed: number): string | undefined {
-  const lines = generateOperations(new Random(seed));
-  const mode = planningModes[seed % planningModes.length] ?? {};
+export function runSeed(seed: number, hasStorage = false): string | undefined {
+  const lines = (hasStorage ? generateStorageOperations : generateOperations)(new Random(seed));
+  const mode = { ...planningModes[seed % planningModes.length], hasStorage };
   const rule = findViolation(lines, mode);
   if (rule === undefined) return undefined;
   const short = shrink(lines, mode, rule);
@@ -29,7 +30,7 @@ export function runSeed(seed: number): string | undefined {
 }
 
 /** Runs a history and returns the violated invariant, if any. */
-function findViolation(lines: readonly string[], mode: TestLeaderOptions): string | undefined {
+export function findViolation(lines: readonly string[], mode: SimulationOptions): string | undefined {
   const simulation = new ClusterSimulation(mode);
   try {
     for (const line of lines) simulation.take(line);
@@ -46,7 +47,7 @@ function findViolation(lines: readonly string[], mode: TestLeaderOptions): strin
  * Minimizes a failing history by removing the lines that are not needed to reproduce the failure. Tries to remove large
  * groups of lines first, and then smaller groups.
  */
-function shrink(lines: readonly string[], mode: TestLeaderOptions, rule: string): readonly string[] {
+function shrink(lines: readonly string[], mode: SimulationOptions, rule: string): readonly string[] {
   let short = lines;
   let left = triesMax;
   for (let size = lines.length >> 1; size >= 1; size >>= 1) {

@@ -5,6 +5,9 @@ import { nodeStatus, type TestLeader, type TestLeaderOptions } from "../../manag
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { AppliedChange } from "../../manager/store/state.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+import type { Task } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";
 import { checkEntry } from "./entry-invariants.ts";
@@ -13,7 +16,13 @@ import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
 import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
 import { checkMinAvailable } from "./min-available-invariant.ts";
+import { Storage } from "./storage/storage.ts";
 import { toText, Worker } from "./worker.ts";
+
+export interface SimulationOptions extends TestLeaderOptions {
+  /** Whether the nodes have disks and report their volumes. Moves, backups and restricted users need this. */
+  readonly hasStorage?: boolean;
+}
 
 /**
  * Simulates a cluster from the time its first node starts until it converges. The planning cycles are real. The workers
@@ -25,14 +34,18 @@ export class ClusterSimulation {
   readonly #assigner: Assigner;
   readonly #workers = new Map<NodeId, Worker>();
   readonly #extensions = new ExtensionInvariants();
+  readonly #storage: Storage | undefined;
   #entries = 0;
+  /** The latest time so far. The clock may have been set back since then. */
+  #latestTime = 0;
 
-  constructor(options: TestLeaderOptions) {
+  constructor(options: SimulationOptions) {
     this.#script = new ScenarioRunner(options);
     this.#world = this.#script.world;
     this.#assigner = new Assigner(() => this.#world.state);
     this.#world.onApplied = (changes) => this.#checkEntry(changes);
-    this.#workers.set(asId("m1"), new Worker(asId("m1")));
+    this.#storage = options.hasStorage === true ? new Storage(this.#world) : undefined;
+    this.#addWorker(asId("m1"));
   }
 
   /** Applies one operation if it is valid in the current state. */
@@ -42,6 +55,7 @@ export class ClusterSimulation {
     this.#world.now += 1;
     const own = this.#operationHandlers[verb];
     if (own !== undefined) own(name, random);
+    else if (verb === "admin" || verb === "ci") this.#storage?.users.request(line);
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
 
@@ -55,13 +69,15 @@ export class ClusterSimulation {
     );
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
-    for (let round = 0; this.#work() + this.#wait(61_000) > 0; round += 1)
-      assertInvariant(round < 100, "the cluster never converges");
+    this.#wait(Math.max(0, this.#latestTime - this.#world.now));
+    for (let round = 0; this.#work() + this.#wait(61_000) + this.#awaitDeadline() > 0; round += 1)
+      assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
     this.#checkFullPlan();
     this.#world.changeLeader();
     assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
     checkConverged(this.#world.state);
+    this.#storage?.checkConverged();
     checkIndexIsUpToDate(this.#world);
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
@@ -72,6 +88,7 @@ export class ClusterSimulation {
     crash: (name) => {
       this.#kill(name);
       this.#workers.get(asId(name))?.crash();
+      this.#storage?.restartNode(asId(name));
     },
     revive: (name) => this.#revive(asId(name)),
     unknown: () => this.#loseSessions(),
@@ -87,14 +104,21 @@ export class ClusterSimulation {
     work: () => void this.#work(),
     wait: (ms) => void this.#wait(Number(ms)),
     heal: () => this.#heal(),
+    leader: () => this.#changeLeader(0),
     away: (ms) => this.#changeLeader(Number(ms)),
   };
 
   #join(name: string): void {
     const id = asId<"node">(name);
     if (this.#world.state.node(id) !== undefined) return;
-    this.#workers.set(id, new Worker(id));
     this.#script.run(`nodes ${name}`);
+    this.#addWorker(id);
+  }
+
+  #addWorker(id: NodeId): void {
+    const worker = new Worker(id);
+    this.#workers.set(id, worker);
+    this.#storage?.attach(worker);
   }
 
   #kill(name: string): void {
@@ -109,15 +133,17 @@ export class ClusterSimulation {
     this.#world.observe(nodeStatus(id, "ready"));
   }
 
-  /** Elects a new leader after a leaderless period. */
+  /** Elects a new leader after a leaderless period. A negative period means that the new leader's clock is behind. */
   #changeLeader(afterMs: number): void {
+    this.#latestTime = Math.max(this.#latestTime, this.#world.now);
     this.#world.now += afterMs;
     this.#world.changeLeader();
+    this.#storage?.changeLeader();
   }
 
   /** Elects a new leader to which no node has connected yet. */
   #loseSessions(): void {
-    this.#world.changeLeader();
+    this.#changeLeader(0);
     const up = [...this.#world.state.nodes()].filter((node) => node.status.state === "ready");
     this.#world.observe(...up.map(({ id }) => nodeStatus(id, "unknown")));
   }
@@ -133,6 +159,7 @@ export class ClusterSimulation {
         worker.move(random);
       }
       this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
+      this.#storage?.step(this.#reachableWorkers(), random);
     }
   }
 
@@ -145,7 +172,7 @@ export class ClusterSimulation {
         worker.finish();
       }
       const reports = workers.map((worker) => this.#reports(worker, undefined));
-      if (this.#observe(reports) === 0) return round;
+      if (this.#observe(reports) + (this.#storage?.step(workers) ?? 0) === 0) return round;
     }
     return 40;
   }
@@ -161,7 +188,15 @@ export class ClusterSimulation {
       if (world.turn([]).changes.length > 0) entries += 1;
     }
     world.now = until;
+    if (this.#storage?.advanceBackups() === true) entries += 1;
     return entries;
+  }
+
+  /** Gives an operation that is waiting the time to reach its deadline. Returns 1 if there is such an operation. */
+  #awaitDeadline(): number {
+    if (this.#storage?.unfinished === undefined) return 0;
+    this.#wait(600_000);
+    return 1;
   }
 
   #heal(): void {
@@ -212,7 +247,9 @@ export class ClusterSimulation {
     this.#assigner.onCommit(changes);
     checkEntry(this.#world, changes);
     checkMinAvailable(this.#world.state, changes);
-    this.#extensions.check(this.#world, changes);
+    // The storage invariants replace the rule that a slot never leaves its node.
+    if (this.#storage === undefined) this.#extensions.check(this.#world, changes);
+    else this.#storage.checkEntry(changes);
     checkSingleWriterPerSlot(this.#world.state, this.#workers.values());
     this.#entries += 1;
     if (this.#entries % 7 !== 0) return;
@@ -233,9 +270,17 @@ export class ClusterSimulation {
    * rebalancing, which may start up to a minute after other services have freed capacity.
    */
   #checkFullPlanExceptRebalance(): void {
-    const more = this.#world.replan();
+    const more = this.#world.replan().filter((change) => !this.#changesOnlyAdvice(change));
     const isMoved = more.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
     if (!isMoved) this.#checkFullPlan(more);
+  }
+
+  /** The advice in the error of a task that waits for its volume names other nodes, and may lag behind their state. */
+  #changesOnlyAdvice({ table, row }: Change): boolean {
+    if (table !== "task" || row?.homeId === undefined) return false;
+    const strip = (task: Task | undefined) =>
+      task && { ...task, status: [task.status.state, task.status.error?.split(";")[0]] };
+    return isSame(strip(row), strip(this.#world.state.task(row.id)));
   }
 
   /** Returns false for operations on objects that do not exist. The scenario files already test such operations. */
@@ -244,7 +289,6 @@ export class ClusterSimulation {
     const networks = ["front", "back"].filter((network) => line.includes(network));
     const areThere = networks.every((network) => state.networkByName(network) !== undefined);
     switch (verb) {
-      case "leader":
       case "history":
         return true;
       case "network":

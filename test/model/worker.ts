@@ -1,7 +1,8 @@
 import type { NodeId, TaskId } from "../../base/id.ts";
 import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
 import { AssignmentStream } from "../../manager/io/dispatcher/assignment-stream.ts";
-import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
+import type { BackupJobItem } from "../../model/backup/job.ts";
+import type { Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
@@ -14,6 +15,8 @@ import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
  */
 export class Worker {
   readonly id: NodeId;
+  /** Called whenever a container changes its state. The state is "remove" if its task is no longer assigned. */
+  onContainerChange: (item: TaskItem, state: TaskState) => void = () => undefined;
   #stream = new AssignmentStream();
   #reader = new AssignmentReader();
   #items: Assignments = new Map();
@@ -21,6 +24,8 @@ export class Worker {
   #earlier: Assignments = new Map();
   #returns = 0;
   readonly #containers = new Map<TaskId, TaskState>();
+  /** The assignment from which each container was created. */
+  readonly #origins = new Map<TaskId, TaskItem>();
   #outbox: TaskReport[] = [];
 
   constructor(id: NodeId) {
@@ -47,7 +52,13 @@ export class Worker {
       this.#items = this.#reader.read(this.#items, parseAssignmentPart(part)) ?? this.#items;
     }
     const assigned = new Set(this.#assignedTasks().map(({ id }) => id));
-    for (const id of this.#containers.keys()) if (!assigned.has(id)) this.#containers.delete(id);
+    for (const [id, item] of this.#origins) {
+      if (assigned.has(id)) continue;
+      this.#containers.delete(id);
+      this.#origins.delete(id);
+      this.onContainerChange(item, "remove");
+    }
+    for (const item of this.#assignedTasks()) if (!this.#origins.has(item.id)) this.#origins.set(item.id, item);
   }
 
   /** All of the worker's assignments as a sorted string. */
@@ -60,6 +71,10 @@ export class Worker {
     return [...this.#containers].flatMap(([id, state]) => (state === "starting" || state === "running" ? [id] : []));
   }
 
+  backupJobs(): readonly BackupJobItem[] {
+    return [...this.#items.values()].filter((item) => item.kind === "backupJob");
+  }
+
   /** Advances most containers by one step. Some of the steps fail. */
   move(random: Random): void {
     for (const { id, desiredState } of this.#assignedTasks()) {
@@ -68,13 +83,14 @@ export class Worker {
   }
 
   /**
-   * Advances every container to its desired state, and completes job containers. Returns true if any container changed.
+   * Advances every container to its desired state, and ends the containers of jobs and release commands. The command `false` fails. Returns true if any container changed.
    */
   finish(): boolean {
     let moved = false;
-    for (const { id, desiredState } of this.#assignedTasks()) {
+    for (const { id, desiredState, spec } of this.#assignedTasks()) {
       while (this.#step(id, desiredState, undefined)) moved = true;
-      if (desiredState === "complete" && this.#containers.get(id) === "running") this.#report(id, "complete");
+      if (desiredState === "complete" && this.#containers.get(id) === "running")
+        this.#report(id, spec.ContainerSpec.Args?.[0] === "false" ? "failed" : "complete");
     }
     return moved;
   }
@@ -113,6 +129,8 @@ export class Worker {
   }
 
   #report(id: TaskId, state: TaskState): void {
+    const item = this.#origins.get(id);
+    if (item !== undefined && this.#containers.get(id) !== state) this.onContainerChange(item, state);
     this.#containers.set(id, state);
     this.#outbox.push({ taskId: id, state, timestamp: 0, message: state });
   }

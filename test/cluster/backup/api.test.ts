@@ -7,12 +7,12 @@ import { assertPresent } from "../../../base/assert.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { openBackup } from "../../../manager/api/backup/archive.ts";
-import { SimulatedNode, SimulatedTarget } from "../../../manager/control/backup/test/simulated-node.ts";
 import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
 import type { RunSummary } from "../../../model/backup/api.ts";
 import type { JobPoll, JobReport, SnapshotQuery, StateChunk } from "../../../model/backup/job.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { createLogger } from "../../../node/log.ts";
+import { SimulatedNode, SimulatedTarget } from "../../model/storage/simulated-node.ts";
 import { sendRequest, TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 

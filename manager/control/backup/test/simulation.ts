@@ -9,6 +9,7 @@ import type { Command, CommandResult } from "../../../../model/cluster/command.t
 import { getRequestedService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../../model/task/task.ts";
+import { SimulatedNode, SimulatedTarget } from "../../../../test/model/storage/simulated-node.ts";
 import { Assigner } from "../../../assign/assigner.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
@@ -16,7 +17,6 @@ import { storeStatus, volumeReport } from "../../../plan/scenario/volumes.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { getTemplateNode, getVolumeNames } from "../../../volume/copies.ts";
 import { advanceBackups } from "../advance.ts";
-import { SimulatedNode, SimulatedTarget } from "./simulated-node.ts";
 
 export const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
 export const targetSettings = {

@@ -1,5 +1,5 @@
-import { assert, assertPresent } from "../../../../base/assert.ts";
-import { type BackupJobItem, completeTag, type JobReport, type Snapshot } from "../../../../model/backup/job.ts";
+import { assert, assertPresent } from "../../../base/assert.ts";
+import { type BackupJobItem, completeTag, type JobReport, type Snapshot } from "../../../model/backup/job.ts";
 
 export interface SimulatedSnapshot extends Snapshot {
   readonly data: number;
@@ -94,8 +94,9 @@ export class SimulatedNode {
         return target.store(tags, assertPresent(this.volumes.get(name), name));
       }
       case "dump":
+        return target.store(job.tags, this.volumes.get(this.containers.get(job.taskId)?.[0] ?? "") ?? 0);
       case "state":
-        return target.store(job.tags, [...this.volumes.values()][0] ?? 0);
+        return target.store(job.tags, 0);
       case "commit":
         target.snapshots = target.snapshots.map((snapshot) =>
           job.snapshotIds.includes(snapshot.id) ? { ...snapshot, tags: [...snapshot.tags, completeTag] } : snapshot,

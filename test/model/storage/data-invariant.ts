@@ -1,0 +1,59 @@
+import type { NodeId } from "../../../base/id.ts";
+import { assertInvariant } from "../invariant.ts";
+import type { SimulatedNode } from "./simulated-node.ts";
+import { getStack } from "./users.ts";
+
+/**
+ * Tracks the latest data of every volume, without reading the cluster state. Each write gives the volume a version number
+ * that no other write has, and copies keep that number. An empty volume has the version 0.
+ */
+export class DataInvariant {
+  readonly #disks: ReadonlyMap<NodeId, SimulatedNode>;
+  readonly #latest = new Map<string, number>();
+  /** The stack that wrote each version. */
+  readonly #owners = [""];
+
+  constructor(disks: ReadonlyMap<NodeId, SimulatedNode>) {
+    this.#disks = disks;
+  }
+
+  getOwner(version: number): string {
+    return this.#owners[version] ?? "";
+  }
+
+  /** A container on a node that was replaced by a recovery keeps writing, but only to its abandoned copy. */
+  write(disk: SimulatedNode, name: string): void {
+    const isLatest = (disk.volumes.get(name) ?? 0) === (this.#latest.get(name) ?? 0);
+    disk.volumes.set(name, this.#owners.push(getStack(name)) - 1);
+    if (isLatest) this.choose(disk, name);
+  }
+
+  /** Makes this copy the latest data, because a user has restored it. */
+  choose(disk: SimulatedNode, name: string): void {
+    this.#latest.set(name, disk.volumes.get(name) ?? 0);
+  }
+
+  /** Gives a restored copy its own version, so that it cannot be mistaken for the copy that was backed up. */
+  renumber(disk: SimulatedNode, name: string): void {
+    disk.volumes.set(name, this.#owners.push(getStack(name)) - 1);
+  }
+
+  checkStart(taskId: string, disk: SimulatedNode, name: string): void {
+    const version = disk.volumes.get(name) ?? 0;
+    const state = version === 0 ? "an empty" : "an outdated";
+    assertInvariant(version === (this.#latest.get(name) ?? 0), `${taskId} started on ${state} volume ${name}`);
+  }
+
+  /** Returns the node that has the latest data of the volume. */
+  locate(name: string): NodeId | undefined {
+    const version = this.#latest.get(name);
+    return version === undefined
+      ? undefined
+      : [...this.#disks].find(([, disk]) => disk.volumes.get(name) === version)?.[0];
+  }
+
+  checkNothingLost(): void {
+    for (const name of this.#latest.keys())
+      assertInvariant(this.locate(name) !== undefined, `the latest data of volume ${name} was deleted`);
+  }
+}

@@ -1,0 +1,73 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { AppliedChange, State } from "../../../manager/store/state.ts";
+import { isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { getServingService, isHeld, isReplica } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import { isLive, isRunning } from "../../../model/task/task.ts";
+import { isMoveActive, type VolumeMove } from "../../../model/volume/move.ts";
+import { assertInvariant } from "../invariant.ts";
+
+/** Returns the moves that the entry has completed. */
+export function listCompletedMoves(changes: readonly AppliedChange[]): readonly (Service & { move: VolumeMove })[] {
+  return changes.flatMap(({ change, before }) => {
+    if (change.table !== "service" || change.row?.move?.state !== "completed") return [];
+    const old = before as Service | undefined; // The cast is safe because this is a service change.
+    return isMoveActive(old?.move) ? [{ ...change.row, move: change.row.move }] : [];
+  });
+}
+
+/** Checks the invariants of held updates, moves and restores after a Raft entry. */
+export function checkOperations(state: State, changes: readonly AppliedChange[]): void {
+  for (const service of state.services()) {
+    const { id, spec, specVersion, move } = service;
+    if (isHeld(service)) {
+      const early = state
+        .tasksOfService(id)
+        .find((task) => isReplica(task) && isLive(task) && task.specVersion === specVersion);
+      assertInvariant(early === undefined, `replica ${early?.id} of ${spec.Name} has the pending config`);
+    }
+    if (!isMoveActive(move)) continue;
+    const restore = [...state.backupRuns()].find(
+      (run) => run.service?.id === id && run.slot === move.slot && isRestoreOrRecovery(run) && isUnfinished(run),
+    );
+    assertInvariant(restore === undefined, `${spec.Name} is being moved and restored at the same time`);
+  }
+  for (const service of listCompletedMoves(changes)) {
+    const { spec, previousSpec, move } = service;
+    // Read the stored fields, so that this check does not depend on the functions that choose a config.
+    const template = isHeld(service) && previousSpec ? previousSpec.TaskTemplate : (spec.TaskTemplate as TaskSpec); // The cast only reveals the stored template.
+    assertInvariant(allows(template, move.to), `${spec.Name} was moved to ${move.to}, where its replica cannot start`);
+  }
+}
+
+/** Evaluates the constraints that the histories use. A node's hostname is its ID. */
+function allows({ Placement }: TaskSpec, node: NodeId | undefined): boolean {
+  return (Placement?.Constraints ?? []).every((rule) => rule.includes("==") === rule.endsWith(`=${node}`));
+}
+
+/**
+ * Checks a healed and idle cluster: every operation has ended or waits for a user, and every replica runs unless a user's
+ * constraints exclude the node that has its data.
+ */
+export function checkOperationsEnded(state: State, locate: (volume: string) => NodeId | undefined): void {
+  const reserved = [...state.volumes()].find(({ reservedBy }) => reservedBy !== undefined);
+  assertInvariant(reserved === undefined, `volume ${reserved?.id} stays reserved`);
+  for (const service of [...state.services()].map(getServingService)) {
+    const { id, spec, holds, updateStatus } = service;
+    const tasks = state.tasksOfService(id).filter(isLive);
+    assertInvariant(holds === undefined, `${spec.Name} stays stopped for ${holds?.[0]?.reason}`);
+    if (isStopped(spec)) continue;
+    const waiting = tasks.filter((task) => !isRunning(task));
+    for (const { id: taskId, slot, spec: template, status } of waiting) {
+      const sources = (template.ContainerSpec.Mounts ?? []).map(({ Source = "" }) => Source);
+      const nodes = sources.flatMap((source) => locate(source.replace("{{.Task.Slot}}", `${slot}`)) ?? []);
+      const isExcluded = nodes.some((node) => !allows(template, node));
+      assertInvariant(isExcluded || status.error === undefined, `${taskId} cannot start: ${status.error}`);
+    }
+    const phase = updateStatus?.hold?.phase;
+    const needsUser = phase === undefined || phase.endsWith("_failed") || phase === "canary_ready";
+    assertInvariant(needsUser || waiting.length > 0, `the update of ${spec.Name} stays in the phase ${phase}`);
+  }
+}

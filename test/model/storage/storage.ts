@@ -1,0 +1,243 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { asId, type NodeId, type TaskId } from "../../../base/id.ts";
+import { advanceBackups } from "../../../manager/control/backup/advance.ts";
+import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
+import { networkSpec } from "../../../manager/plan/scenario/spec.ts";
+import { createDraft } from "../../../manager/store/draft.ts";
+import type { AppliedChange } from "../../../manager/store/state.ts";
+import { getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
+import type { BackupJobItem } from "../../../model/backup/job.ts";
+import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
+import { type ReportedVolume, volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import type { TaskState } from "../../../model/task/task.ts";
+import { isMoveInProgress } from "../../../model/volume/move.ts";
+import type { Random } from "../../../raft/test/random.ts";
+import { assertInvariant } from "../invariant.ts";
+import type { Worker } from "../worker.ts";
+import { DataInvariant } from "./data-invariant.ts";
+import { MoveDriver } from "./move-driver.ts";
+import { checkOperations, checkOperationsEnded, listCompletedMoves } from "./operation-invariants.ts";
+import { checkContainerAccess, checkDataAccess, isDeployerCommand } from "./permission-invariant.ts";
+import { SimulatedNode, SimulatedTarget } from "./simulated-node.ts";
+import { getStack, Users } from "./users.ts";
+
+const leaderId = asId<"node">("m1");
+
+/**
+ * Gives the simulated workers disks, and runs the moves and backups that the users request. Checks the invariants about
+ * data and permissions whenever a container starts or a job touches a volume.
+ */
+export class Storage {
+  readonly users: Users;
+  readonly #world: TestLeader;
+  readonly #target = new SimulatedTarget();
+  readonly #disks = new Map<NodeId, SimulatedNode>();
+  readonly #data = new DataInvariant(this.#disks);
+  readonly #moves: MoveDriver;
+  /** The starting and running containers of all nodes. */
+  readonly #containers = new Map<TaskId, { readonly item: TaskItem; readonly nodeId: NodeId }>();
+  /** The tasks whose node has been down. */
+  readonly #cutOff = new Set<TaskId>();
+  /** The last inventory that each node has sent to the current leader. */
+  readonly #reported = new Map<NodeId, string>();
+
+  constructor(world: TestLeader) {
+    this.#world = world;
+    this.users = new Users(world, this.#target);
+    this.#moves = new MoveDriver(world, this.#disks);
+    world.now = Date.parse("2026-03-02T12:00:00Z");
+    world.mustRun({
+      kind: "addBackupTarget",
+      id: "offsite",
+      target: { url: "s3:s3.test/b", key: "k", credentials: {} },
+    });
+    world.mustRun({ kind: "createNetwork", spec: networkSpec("shared", []) });
+  }
+
+  attach(worker: Worker): void {
+    const { id: nodeId } = worker;
+    const disk = new SimulatedNode(this.#target);
+    this.#disks.set(nodeId, disk);
+    if (nodeId === "w1") this.#data.write(disk, "blog_files");
+    worker.onContainerChange = (item, state) => this.#trackContainer(nodeId, item, state);
+    const before = assertPresent(this.#world.state.node(nodeId)?.description, "the node's description");
+    const description = { ...before, hasImageStore: true, engineLabels: { [volumeStoreLabel]: nodeId } };
+    this.#world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
+  }
+
+  /** Describes a backup run or a move that has not ended, if there is one. */
+  get unfinished(): string | undefined {
+    const { state } = this.#world;
+    const run = [...state.backupRuns()].find(isUnfinished);
+    if (run !== undefined) return `${run.kind} ${run.id} (${run.waitingFor ?? run.step})`;
+    const moving = [...state.services()].find(({ move }) => isMoveInProgress(move));
+    return moving && `the move of ${moving.spec.Name}`;
+  }
+
+  changeLeader(): void {
+    this.#moves.changeLeader();
+    this.#reported.clear();
+  }
+
+  restartNode(id: NodeId): void {
+    this.#disks.get(id)?.restart();
+  }
+
+  /**
+   * Lets every container write, and takes one step of each operation. With `random`, some steps are left out. Returns
+   * the number of steps.
+   */
+  step(reachable: readonly Worker[], random?: Random): number {
+    for (const disk of this.#disks.values())
+      for (const name of [...disk.containers.values()].flat()) this.#data.write(disk, name);
+    const steps = [
+      () => this.advanceBackups(),
+      () => this.#moves.step(),
+      ...reachable.flatMap((worker) => [() => this.#reportVolumes(worker.id), () => this.#runJobs(worker)]),
+    ];
+    const count = steps.filter((step) => (random?.chance(0.8) ?? true) && step()).length;
+    this.#data.checkNothingLost();
+    return count;
+  }
+
+  /** Does what the leader's backup loop does after a commit. Returns true if anything changed. */
+  advanceBackups(): boolean {
+    const { state, now } = this.#world;
+    const draft = createDraft(state);
+    advanceBackups(draft, { now, mint: () => asId("trial"), leaderId });
+    if (!draft.empty) this.#world.mustRun({ kind: "advanceBackups", leaderId });
+    return !draft.empty;
+  }
+
+  checkEntry(changes: readonly AppliedChange[]): void {
+    const { state } = this.#world;
+    checkOperations(state, changes);
+    for (const { change } of changes) {
+      if (change.table === "node" && change.row?.status.state === "down")
+        for (const { id } of state.tasksOfNode(change.row.id)) this.#cutOff.add(id);
+    }
+    for (const { move } of listCompletedMoves(changes))
+      for (const name of move.volumes) checkDataAccess(this.users.requesters.get(move.id), "moved", getStack(name));
+  }
+
+  checkConverged(): void {
+    checkOperationsEnded(this.#world.state, (name) => this.#data.locate(name));
+  }
+
+  #trackContainer(nodeId: NodeId, item: TaskItem, state: TaskState): void {
+    const disk = this.#getDisk(nodeId);
+    const names = getVolumeNames(item, getTemplateNode(nodeId, undefined));
+    if (state === "ready") for (const name of names) disk.volumes.set(name, disk.volumes.get(name) ?? 0);
+    if (state !== "starting" && state !== "running") {
+      this.#containers.delete(item.id);
+      disk.containers.delete(item.id);
+    } else if (!this.#containers.has(item.id)) {
+      this.#checkStart(nodeId, item, names);
+      this.#containers.set(item.id, { item, nodeId });
+      disk.containers.set(item.id, names);
+    }
+    if (state === "running") for (const name of names) this.#data.write(disk, name);
+  }
+
+  #checkStart(nodeId: NodeId, item: TaskItem, names: readonly string[]): void {
+    const disk = this.#getDisk(nodeId);
+    checkContainerAccess(item);
+    for (const name of names) this.#data.checkStart(item.id, disk, name);
+    for (const other of this.#containers.values()) {
+      if (other.item.serviceId !== item.serviceId || isRelease(other.item) !== isRelease(item)) continue;
+      // A user who deploys again has chosen not to wait for a release command on a node that is down.
+      const isAbandoned = other.nodeId !== nodeId && this.#cutOff.has(other.item.id);
+      assertInvariant(!isRelease(item) || isAbandoned, `the release commands ${other.item.id} and ${item.id} overlap`);
+      const shared = disk.containers.get(other.item.id)?.find((name) => names.includes(name));
+      assertInvariant(shared === undefined, `${other.item.id} and ${item.id} write to ${shared} at the same time`);
+    }
+  }
+
+  #reportVolumes(nodeId: NodeId): boolean {
+    const { volumes: contents, containers } = this.#getDisk(nodeId);
+    const mounted = [...containers.values()].flat();
+    const volumes = [...contents].map(([name, version]): ReportedVolume => {
+      return {
+        name,
+        stack: getStack(name),
+        content: version > 0 ? "data" : mounted.includes(name) ? "mounted" : "empty",
+      };
+    });
+    const text = JSON.stringify(volumes);
+    if (this.#reported.get(nodeId) === text) return false;
+    this.#reported.set(nodeId, text);
+    this.#world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: nodeId, volumes } });
+    return true;
+  }
+
+  /** A node works on a job once it has both the assignment and a poll from the leader. */
+  #runJobs(worker: Worker): boolean {
+    const items = worker.backupJobs();
+    if (this.#getDisk(worker.id).cleanUp(items)) return true;
+    return this.#world.state.find("backupRun", "node", worker.id).some((run) => {
+      const { id, state, step, job } = run;
+      if (state !== "running" || step === "stopping") return false;
+      if (step === "list") {
+        this.#world.mustRun({ kind: "reportSnapshots", id, result: { snapshots: this.#target.snapshots } });
+        return true;
+      }
+      const item = items.find((candidate) => candidate.id === job?.id);
+      if (item !== undefined) this.#runJob(worker.id, run, item);
+      return item !== undefined;
+    });
+  }
+
+  #runJob(nodeId: NodeId, run: BackupRun, item: BackupJobItem): void {
+    const disk = this.#getDisk(nodeId);
+    const { job } = item;
+    const installed = job.kind === "install" ? job.volumes.map(({ name }) => name) : [];
+    const report = disk.getReport(item.id);
+    if (report === undefined) {
+      disk.failing = this.#canRun(disk, item) ? undefined : job.kind;
+      if (disk.failing === undefined) this.#checkJobAccess(disk, run, item);
+      disk.work(item);
+      for (const name of installed) this.#data.renumber(disk, name);
+      // A restore replaces the data where it is. A recovery counts only once the leader has switched to the new node.
+      if (run.kind === "restore") for (const name of installed) this.#data.choose(disk, name);
+      return;
+    }
+    for (const name of installed) this.#data.choose(disk, name);
+    // Submit the report twice, as a leader does if it cannot determine whether the first entry was committed.
+    for (let count = 0; count < 2; count += 1)
+      this.#world.mustRun({ kind: "reportBackupJob", id: run.id, jobId: item.id, report });
+  }
+
+  #canRun(disk: SimulatedNode, { job, scratchTask }: BackupJobItem): boolean {
+    if (job.kind === "dump") return disk.containers.has(job.taskId);
+    if (job.kind === "volumes") return job.volumes.every(({ name }) => disk.volumes.has(name));
+    return job.kind !== "restore" || scratchTask !== undefined || (job.dump?.command ?? job.checkCommand) === undefined;
+  }
+
+  #checkJobAccess(disk: SimulatedNode, run: BackupRun, { job, scratchTask }: BackupJobItem): void {
+    const user = this.users.requesters.get(run.id);
+    if (job.kind === "dump") {
+      checkContainerAccess(assertPresent(this.#containers.get(job.taskId), "the container").item, [job.command]);
+      for (const name of disk.containers.get(job.taskId) ?? []) checkDataAccess(user, "backed up", getStack(name));
+    } else if (job.kind === "volumes" || job.kind === "install") {
+      const action = job.kind === "install" ? "overwrote" : "backed up";
+      for (const { name } of job.volumes) checkDataAccess(user, action, getStack(name));
+    } else if (job.kind === "restore") {
+      const commands = [job.dump?.command, job.checkCommand].flatMap((command) => command ?? []);
+      if (scratchTask !== undefined) checkContainerAccess(scratchTask, commands);
+      // An admin who restores a backup into a service gives its data to that service.
+      const reader = run.kind === "verify" && commands.some(isDeployerCommand) ? (user ?? "ci") : user;
+      for (const snapshot of [job.dump, ...job.volumes].flatMap((part) => part?.snapshot ?? []))
+        checkDataAccess(reader, "read", this.#data.getOwner(this.#target.read(snapshot)));
+    }
+  }
+
+  #getDisk(id: NodeId): SimulatedNode {
+    return assertPresent(this.#disks.get(id), `the disk of ${id}`);
+  }
+}
+
+/** Only release commands have arguments in these histories. */
+function isRelease({ spec }: TaskItem): boolean {
+  return spec.ContainerSpec.Args !== undefined;
+}
