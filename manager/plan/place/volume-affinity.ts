@@ -83,8 +83,11 @@ export class SlotVolumeLocator {
     return tasks.find((other) => {
       if ((other.release !== undefined) === isRelease || !isLive(other) || !isAssigned(other)) return false;
       const node = other.nodeId === undefined ? undefined : this.#view.node(other.nodeId);
-      // A replica that never manages to start must not block the update that moves it elsewhere.
-      if (node === undefined || (other.restart !== undefined && !satisfiesConstraints(getConstraints(spec), node)))
+      // A replica that cannot start must not block the update that moves it elsewhere.
+      if (
+        node === undefined ||
+        ((!isRelease || other.restart !== undefined) && !satisfiesConstraints(getConstraints(spec), node))
+      )
         return false;
       return getNodeVolumeSources(other.spec).some((source) => sources.includes(source));
     })?.nodeId;

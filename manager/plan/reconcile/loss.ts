@@ -7,7 +7,7 @@ import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
 import type { Slot } from "../index/slot.ts";
-import { isWaitingForVolumeNode } from "../place/volume-affinity.ts";
+import { isPinnedByVolumes, isWaitingForVolumeNode } from "../place/volume-affinity.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { getReplacementTime, isNodeRetained } from "./down-node.ts";
 import { isBlockedByUnkillableTask } from "./handover.ts";
@@ -64,7 +64,11 @@ function getLossReason(
     // A user who drains a down node does not expect the node to return. Replace the task without waiting, unless
     // `skein.on-lost` disables replacement.
     if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
-    return isNodeRetained(service, node, now) ? undefined : "away";
+    if (isNodeRetained(service, node, now)) return undefined;
+    // If the slot has no data yet, the replacement is not pinned, and does not wait for this task. If this task were
+    // kept, both could start on the same volume when the node returns.
+    const isFirst = task.status.runningAt === undefined && task.homeId === undefined;
+    return isFirst && isPinnedByVolumes(task, service) ? "down" : "away";
   }
   // Leave the task running if the restart condition is `none`, because no task would replace it.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";

@@ -3,7 +3,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Canary } from "../../../model/release/canary.ts";
-import { type HeldService, isHeld } from "../../../model/release/hold.ts";
+import { type HeldService, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
@@ -32,7 +32,8 @@ export function promoteOrStopCanaries(tasks: readonly Task[], service: Service):
     // to investigate the failure.
     if (task.specVersion !== service.specVersion)
       return setDesiredStates([task], state.startsWith("rollback") ? "shutdown" : "remove");
-    if (!isStopped && hold !== undefined && hold.phase !== "canary_failed") return [];
+    // An update that adds a release command returns to that stage, in which nothing supervises the canary tasks.
+    if (!isStopped && hold !== undefined && isCanaryPhase(hold) && hold.phase !== "canary_failed") return [];
     // Promote only running canary tasks. Otherwise a stop-first update would stop the old task in favor of a task that
     // is not serving traffic.
     const isPromoted = !isStopped && !isHeld(service) && isAvailable(task);

@@ -87,7 +87,8 @@ export class MoveDriver {
     if (move.state === "switching" && !hasSlotStopped(state, service, move.slot)) return false;
     if (move.state === "copying") {
       this.#stopped.add(move.id);
-      return mayStopSlot(state, service, move.slot) && submit({ kind: "stop" });
+      if (mayStopSlot(state, service, move.slot)) return submit({ kind: "stop" });
+      return this.#world.now > move.startedAt + 3_600_000 && fail("the task was not allowed to stop within an hour");
     }
     const versions = move.volumes.map((name) => this.#getDisk(move.from).volumes.get(name) ?? 0);
     const installed = this.#installed.get(move.id);
