@@ -6,8 +6,7 @@ import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { AppliedChange } from "../../manager/store/state.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { isSame } from "../../model/service/spec-equality.ts";
-import type { Task } from "../../model/task/task.ts";
+import { isLive } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";
 import { checkEntry } from "./entry-invariants.ts";
@@ -270,17 +269,18 @@ export class ClusterSimulation {
    * rebalancing, which may start up to a minute after other services have freed capacity.
    */
   #checkFullPlanExceptRebalance(): void {
-    const more = this.#world.replan().filter((change) => !this.#changesOnlyAdvice(change));
+    const more = this.#world.replan().filter((change) => !this.#keepsWaiting(change));
     const isMoved = more.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
     if (!isMoved) this.#checkFullPlan(more);
   }
 
-  /** The advice in the error of a task that waits for its volume names other nodes, and may lag behind their state. */
-  #changesOnlyAdvice({ table, row }: Change): boolean {
-    if (table !== "task" || row?.homeId === undefined) return false;
-    const strip = (task: Task | undefined) =>
-      task && { ...task, status: [task.status.state, task.status.error?.split(";")[0]] };
-    return isSame(strip(row), strip(this.#world.state.task(row.id)));
+  /**
+   * A task that waits for its volume is evaluated again only when it might fit somewhere. Until then, the node and the
+   * advice in its error may lag behind.
+   */
+  #keepsWaiting({ table, row }: Change): boolean {
+    if (this.#storage === undefined || table !== "task" || row?.homeId === undefined) return false;
+    return [row, this.#world.state.task(row.id)].every((task) => task?.status.state === "pending" && isLive(task));
   }
 
   /** Returns false for operations on objects that do not exist. The scenario files already test such operations. */

@@ -84,10 +84,7 @@ export class SlotVolumeLocator {
       if ((other.release !== undefined) === isRelease || !isLive(other) || !isAssigned(other)) return false;
       const node = other.nodeId === undefined ? undefined : this.#view.node(other.nodeId);
       // A replica that cannot start must not block the update that moves it elsewhere.
-      if (
-        node === undefined ||
-        ((!isRelease || other.restart !== undefined) && !satisfiesConstraints(getConstraints(spec), node))
-      )
+      if (node === undefined || (other.restart !== undefined && !satisfiesConstraints(getConstraints(spec), node)))
         return false;
       return getNodeVolumeSources(other.spec).some((source) => sources.includes(source));
     })?.nodeId;

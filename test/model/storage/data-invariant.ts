@@ -44,16 +44,16 @@ export class DataInvariant {
     assertInvariant(version === (this.#latest.get(name) ?? 0), `${taskId} started on ${state} volume ${name}`);
   }
 
-  /** Returns the node that has the latest data of the volume. */
-  locate(name: string): NodeId | undefined {
+  /** Returns the nodes that have the latest data of the volume. A move leaves two such copies until the next write. */
+  locate(name: string): readonly NodeId[] {
     const version = this.#latest.get(name);
-    return version === undefined
-      ? undefined
-      : [...this.#disks].find(([, disk]) => disk.volumes.get(name) === version)?.[0];
+    return [...this.#disks].flatMap(([id, disk]) =>
+      version !== undefined && disk.volumes.get(name) === version ? [id] : [],
+    );
   }
 
   checkNothingLost(): void {
     for (const name of this.#latest.keys())
-      assertInvariant(this.locate(name) !== undefined, `the latest data of volume ${name} was deleted`);
+      assertInvariant(this.locate(name).length > 0, `the latest data of volume ${name} was deleted`);
   }
 }

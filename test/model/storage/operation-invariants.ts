@@ -51,7 +51,7 @@ function allows({ Placement }: TaskSpec, node: NodeId | undefined): boolean {
  * Checks a healed and idle cluster: every operation has ended or waits for a user, and every replica runs unless a user's
  * constraints exclude the node that has its data.
  */
-export function checkOperationsEnded(state: State, locate: (volume: string) => NodeId | undefined): void {
+export function checkOperationsEnded(state: State, locate: (volume: string) => readonly NodeId[]): void {
   const reserved = [...state.volumes()].find(({ reservedBy }) => reservedBy !== undefined);
   assertInvariant(reserved === undefined, `volume ${reserved?.id} stays reserved`);
   for (const service of [...state.services()].map(getServingService)) {
@@ -62,7 +62,7 @@ export function checkOperationsEnded(state: State, locate: (volume: string) => N
     const waiting = tasks.filter((task) => !isRunning(task));
     for (const { id: taskId, slot, spec: template, status } of waiting) {
       const sources = (template.ContainerSpec.Mounts ?? []).map(({ Source = "" }) => Source);
-      const nodes = sources.flatMap((source) => locate(source.replace("{{.Task.Slot}}", `${slot}`)) ?? []);
+      const nodes = sources.flatMap((source) => locate(source.replace("{{.Task.Slot}}", `${slot}`)));
       const isExcluded = nodes.some((node) => !allows(template, node));
       assertInvariant(isExcluded || status.error === undefined, `${taskId} cannot start: ${status.error}`);
     }
