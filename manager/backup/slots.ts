@@ -2,6 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import { compareSlotsOf } from "../../model/service/slot-order.ts";
 import { locateReplica } from "./replica.ts";
 
 /**
@@ -19,7 +20,8 @@ export function listSlots(view: View, service: Service): readonly number[] {
   const slots = new Set(tasks.map(({ slot }) => slot));
   for (const slot of stoppedSlots) if (slots.size < replicas) slots.add(slot);
   for (let slot = 1; slots.size < replicas; slot += 1) slots.add(slot);
-  return [...slots].sort((left, right) => left - right).slice(0, replicas);
+  const keptSlots = [...slots].sort(compareSlotsOf(service)).slice(0, replicas);
+  return keptSlots.sort((left, right) => left - right);
 }
 
 /**

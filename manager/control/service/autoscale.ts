@@ -5,6 +5,7 @@ import { getMode } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
+import { withSlotOrder } from "./slot-order.ts";
 
 /**
  * Changes a service's replica count. This is not a service update, so the previous spec and any running update are
@@ -21,6 +22,10 @@ export function autoscaleService(
   // Do nothing if a user changed the service after the autoscaler read it.
   if (range === undefined || mode.kind !== "replicated" || mode.replicas !== from) return done;
   const spec = withReplicas(service.spec, clamp(replicas, range));
-  draft.put("service", { ...service, spec, scale: { asked: from, ...service.scale, chosen: { at: now, reason } } });
+  draft.put("service", {
+    ...withSlotOrder(draft, service),
+    spec,
+    scale: { asked: from, ...service.scale, chosen: { at: now, reason } },
+  });
   return done;
 }

@@ -49,6 +49,7 @@ import { withForcedRestart } from "./force-update.ts";
 import { finalizeManualRollback, getInitialUpdateStatus, getRetryStatus, holdUpdate } from "./held-update.ts";
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
+import { withSlotOrder } from "./slot-order.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
 
 /** Stores a new service. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
@@ -94,7 +95,7 @@ export function updateService(
   command: Command & { kind: "updateService" },
   context: Context,
 ): CommandResult {
-  const service = getRequestedService(requireRow(draft, "service", command.id));
+  const service = withSlotOrder(draft, getRequestedService(requireRow(draft, "service", command.id)));
   const composeSpec = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
   if (composeSpec === undefined) requireCurrentVersion(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, context, command.by);

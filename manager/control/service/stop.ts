@@ -2,6 +2,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getStartedAt, isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService, getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -37,7 +38,7 @@ function getStoppedSlots(draft: Draft, service: Service): Pick<Service, "stopped
   const { id, spec } = getServingService(service);
   if (spec.Mode.Replicated === undefined || (spec.TaskTemplate.ContainerSpec.Mounts ?? []).length === 0) return {};
   const tasks = [...draft.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
-  const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
+  const slots = [...new Set(tasks.map(({ slot }) => slot))].sort(compareSlotsOf(service));
   return slots.length === 0 ? {} : { stoppedSlots: slots };
 }
 

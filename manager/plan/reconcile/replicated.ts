@@ -4,6 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
@@ -79,7 +80,7 @@ export function reconcileReplicated(
 }
 
 /**
- * Selects the numbers for new slots. Prefers the slots that the service had before it was stopped, and then the lowest
+ * Selects the numbers for new slots. Prefers the slots that the service had before it was stopped or scaled, and then the lowest
  * unused numbers.
  */
 function chooseVacantSlots(
@@ -133,11 +134,14 @@ function hasExitedPermanently(slot: Slot, service: ConfiguredService): boolean {
  * of any node, and so on. The nodes with the most tasks therefore lose tasks first. Ties are broken in favor of running
  * tasks, and then in favor of lower slot numbers.
  *
- * A service with local volumes keeps its lowest slots, even if they are not running. The slots that were added last
+ * A service with local volumes keeps its oldest slots, even if they are not running. The slots that were added last
  * started with empty volumes, and must not take the place of a slot that is waiting for its data.
  */
 function sortByKeepPriority(slots: readonly Slot[], service: ReconcileContext["service"]): readonly Slot[] {
-  if (keepsVolumes(service.spec)) return slots.toSorted((left, right) => left.number - right.number);
+  if (keepsVolumes(service.spec)) {
+    const compare = compareSlotsOf(service);
+    return slots.toSorted((left, right) => compare(left.number, right.number));
+  }
   const copies = new Map<NodeId, number>();
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,
