@@ -15,6 +15,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { listKnownRepositories } from "../../backup/known-repositories.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
 import { isNodeLost } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
@@ -148,10 +149,26 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
     key === undefined
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
+  if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   return json(
     200,
     listing.backups.map((backup) => toBackupSummary(backup, listing)),
   );
+}
+
+/** Throws if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */
+function rejectMissingBackups(view: View, { target, repository }: BackupListing, key: string | undefined): void {
+  const service = key === undefined ? undefined : findService(view, key);
+  const schedule = service && view.backupSchedule(service.id);
+  const hasBackups =
+    service === undefined
+      ? listKnownRepositories(view, target.id).includes(repository)
+      : schedule?.target === target.id &&
+        Object.values(schedule.slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
+  if (!hasBackups) return;
+  const subject = service === undefined ? "the cluster state" : `service ${service.spec.Name}`;
+  const reason = `the backups of ${subject} are missing from target ${target.id}: check that the right storage is mounted on every node`;
+  throw new SkeinError("PRECONDITION", { reason });
 }
 
 /** Lists the backups of a service, which may have been removed. */

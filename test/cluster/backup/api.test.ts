@@ -183,7 +183,9 @@ test("reports that the last good backup is missing, instead of reporting that th
   const { snapshots } = target;
   target.snapshots = [];
   const { body } = await post("/services/shop_db/restore", { DryRun: true });
+  const listing = await get("/backups/snapshots?service=shop_db");
   target.snapshots = snapshots;
+  expect(listing.message).toContain("the backups of service shop_db are missing from target offsite");
   expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
 });
 
@@ -260,6 +262,15 @@ test("encrypts the backup of the cluster state with the target's key", async () 
   const file = Readable.from(stateChunks.map(({ data }) => Buffer.from(data, "base64")));
   expect(String(await buffer((await openBackup(file, [key])).snapshot))).toContain("bank_postgres");
   expect(await get("/backups/snapshots?cluster=true&target=offsite")).toMatchObject([{ ID: id }]);
+});
+
+test("fails to list the backups of the cluster state if their repository is missing", async () => {
+  const { snapshots } = target;
+  target.snapshots = [];
+  const listing = await get("/backups/snapshots?cluster=true&target=offsite");
+  target.snapshots = snapshots;
+  expect(listing.message).toContain("the backups of the cluster state are missing");
+  expect(await get("/backups/snapshots?cluster=true&target=local")).toEqual([]);
 });
 
 test("finishes a restore that the previous leader started", async () => {
