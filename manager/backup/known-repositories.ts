@@ -42,6 +42,8 @@ export function getScheduleRepository(view: View, { id, target, stack }: BackupS
 export function getRepositoryExpectation(view: View, run: BackupRun): RepositoryExpectation {
   const { target, repository } = run;
   if (view.backupTarget(target)?.creatableRepositories?.includes(repository) === true) return { target };
+  const schedule = view.backupSchedule(getScheduleId(run.service?.id, target));
+  if (schedule?.target === target && schedule.slots[run.slot]?.mayCreateRepository === true) return { target };
   const known = listKnownRepositories(view, target);
   const lastBackup = findLastBackup(view, run);
   if (known.includes(repository)) return { target, exists: true, ...(lastBackup && { lastBackup }) };

@@ -115,6 +115,11 @@ export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryW
   readonly since: Instant;
   readonly lastGoodAt?: Instant;
   readonly lastVerifiedAt?: Instant;
+  /**
+   * Set if the replica's backups were failing when an admin allowed a new repository. Another replica's backup must not
+   * use up that permission, because each node may have its own directory. The replica's next good backup clears it.
+   */
+  readonly mayCreateRepository?: true;
   /** The latest failure of each kind of run. A failure is cleared when a later run of the same kind succeeds. */
   readonly failures?: Readonly<Partial<Record<RunKind, { readonly at: Instant; readonly error: string }>>>;
 }

@@ -114,7 +114,7 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   const { outsideData, repositoryWarning } = run;
   const isGoodBackup = error === undefined && kind === "backup";
   const status: SlotStatus = {
-    ...(isGoodBackup ? omit(before, ["outsideData", "repositoryWarning"]) : before),
+    ...(isGoodBackup ? omit(before, ["outsideData", "repositoryWarning", "mayCreateRepository"]) : before),
     failures,
     ...(isGoodBackup && { lastGoodAt: startedAt }),
     ...(isGoodBackup && outsideData !== undefined && { outsideData }),

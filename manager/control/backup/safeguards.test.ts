@@ -105,6 +105,19 @@ describe("known repositories", () => {
     },
   );
 
+  test("lets a failing replica create the repository once, even if another replica is backed up first", () => {
+    const simulation = new Simulation().deploy("label=com.docker.stack.namespace=shop");
+    addService(simulation, "files", "shop");
+    backUp(simulation, "shop_files");
+    simulation.settle();
+    expect(backUpWithReport(simulation, { state: "failed", error: "the repository is missing" }).state).toBe("failed");
+    updateTarget(simulation, { createRepository: "stacks/shop" });
+    expect(getJob(simulation, backUp(simulation, "shop_files"))).not.toHaveProperty("expects.exists");
+    expect(getJob(simulation, backUp(simulation, "shop_files"))).toHaveProperty("expects.exists", true);
+    expect(getJob(simulation, simulation.backUp())).toHaveProperty("expects", { target: "offsite" });
+    expect(getJob(simulation, simulation.backUp())).toHaveProperty("expects.exists", true);
+  });
+
   test("rejects the creation of a repository that no backup uses", () => {
     expect(() => updateTarget(withBackup(), { createRepository: "db" })).toThrow(
       "use one of services/db, cluster, all",

@@ -3,7 +3,7 @@ import { omit } from "../../../base/collections.ts";
 import { invalid, SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
-import type { RunSubject } from "../../../model/backup/run.ts";
+import type { RunSubject, SlotStatus } from "../../../model/backup/run.ts";
 import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
@@ -71,9 +71,14 @@ function forgetRepository(draft: Draft, id: string, path: string, now: Instant):
   });
   for (const schedule of [...draft.all("backupSchedule")]) {
     if (schedule.target !== id || !isForgotten(getScheduleRepository(draft, schedule))) continue;
-    const slots = Object.entries(schedule.slots).map(
-      ([slot, status]) => [slot, { ...omit(status, ["lastGoodAt", "lastVerifiedAt"]), since: now }] as const,
-    );
+    const slots = Object.entries(schedule.slots).map(([slot, status]): readonly [string, SlotStatus] => [
+      slot,
+      {
+        ...omit(status, ["lastGoodAt", "lastVerifiedAt"]),
+        since: now,
+        ...(status.failures?.backup && { mayCreateRepository: true }),
+      },
+    ]);
     draft.put("backupSchedule", { ...schedule, slots: Object.fromEntries(slots) });
   }
 }

@@ -54,12 +54,13 @@ export async function requireLastBackup(lastBackup: LastBackup | undefined, repo
 async function requireNewRepository(expects: RepositoryExpectation, repository: Repository): Promise<void> {
   const { target, exists, siblings = [] } = expects;
   const { targetUrl, path } = repository.location;
-  const check =
-    getTargetKind(targetUrl) === "directory" ? "mount the storage on this node" : "check the server's storage";
+  const isDirectory = getTargetKind(targetUrl) === "directory";
+  const check = isDirectory ? "mount the storage on this node" : "check the server's storage";
+  const condition = `the repository is lost${isDirectory ? ", or if each node has its own directory" : ""}`;
   const command = `"skein backup target update --create-repository ${path} ${target}"`;
   if (exists === true)
     throw new Error(
-      `repository ${path} has received backups before, but is missing from ${targetUrl}: ${check}; if the repository is lost, an admin can start a new repository with ${command}`,
+      `repository ${path} has received backups before, but is missing from ${targetUrl}: ${check}; if ${condition}, an admin can start a new repository with ${command}`,
     );
   if (siblings.length === 0) return;
   for (const sibling of siblings) if (await repository.hasSibling(sibling)) return;

@@ -25,7 +25,7 @@ export async function requireNoNestedMounts(name: string, directory: string): Pr
   const path = (await listMountPoints()).find((candidate) => candidate.startsWith(`${directory}/`));
   if (path === undefined) return;
   throw new Error(
-    `a file system is mounted inside volume ${name}, at ${path}: stop the service, unmount that file system, restore the backup, and mount the file system again`,
+    `a file system is mounted inside volume ${name}, at ${path}: stop the service, unmount that file system, restore the backup, mount the file system again, and start the service`,
   );
 }
 
