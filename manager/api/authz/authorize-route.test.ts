@@ -117,3 +117,17 @@ test("lets the deploy role see the log options that are set in the service spec"
   endpoint.manager.put("service", sample.service("shopweb", { ...spec, TaskTemplate }));
   expect((await endpoint.get("/tasks/t1")).value).toMatchObject({ Spec: { LogDriver } });
 });
+
+test("does not reveal whether a name exists in another stack when an error repeats that name", async () => {
+  endpoint.caller = authenticate("shop");
+  endpoint.manager.put("network", sample.network("shared", "bank_shared"));
+  const getError = async (name: string): Promise<string> => {
+    endpoint.manager.nextResult = () => {
+      throw new SkeinError("PRECONDITION", { reason: `backup target ${name} does not exist` });
+    };
+    return (await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" })).text;
+  };
+  for (const suffix of ["", ".1", "-x", "/x"])
+    expect(await getError(`bank_db${suffix}`)).toBe(await getError(`bank_absent${suffix}`));
+  for (const name of ["shop_db", "bank_shared", "bank.example.com"]) expect(await getError(name)).toContain(name);
+});

@@ -1,7 +1,8 @@
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getPools } from "../../../model/network/addressing.ts";
-import { isVisible } from "./visible-view.ts";
+import { listStacks } from "./stack-owner.ts";
+import { isVisible, VisibleView } from "./visible-view.ts";
 
 /**
  * Returns a reusable function that redacts text for a caller with these permissions. The function removes the names,
@@ -29,7 +30,28 @@ export function createNameRedactor(permissions: Permissions, all: View): (text: 
     return end <= 0 ? token : redactToken(token.slice(0, end)) + token.slice(end);
   };
   const redactSubnet = (subnet: string): string => (hiddenNames.has(subnet) ? replacement : subnet);
-  return (text) => text.replace(ipv6Subnet, redactSubnet).replace(/\w[\w./-]*/g, redactToken);
+  const isOtherStackName = createOtherStackTest(permissions, all);
+  const redactName = (token: string): string => {
+    const [suffix = ""] = /(?:\.\d{1,10})?\.?$/.exec(token) ?? [];
+    return isOtherStackName(token.slice(0, token.length - suffix.length)) ? replacement + suffix : redactToken(token);
+  };
+  return (text) => text.replace(ipv6Subnet, redactSubnet).replace(/\w[\w./-]*/g, redactName);
+}
+
+/**
+ * Recognizes the names of other stacks' objects by their prefix, whether or not the object exists. An error can repeat
+ * the caller's input, so a lookup alone would let the caller test names.
+ */
+function createOtherStackTest(permissions: Permissions, all: View): (name: string) => boolean {
+  const { stacks = [] } = permissions;
+  const otherStacks = [...listStacks(all)].filter((stack) => !stacks.includes(stack));
+  const visible = new VisibleView(permissions, all);
+  const visibleNames = new Set(
+    [...visible.networks(), ...visible.secrets(), ...visible.configs()].map(({ spec }) => spec.Name),
+  );
+  const hasPrefix = (name: string, names: readonly string[]): boolean =>
+    names.some((stack) => name.startsWith(`${stack}_`));
+  return (name) => hasPrefix(name, otherStacks) && !hasPrefix(name, stacks) && !visibleNames.has(name);
 }
 
 const replacement = "(of another stack)";
