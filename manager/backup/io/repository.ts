@@ -36,6 +36,8 @@ export async function listSnapshots(
 }
 
 const maxConcurrentListings = 16;
+/** Additional listings for repositories that have none running, so that one stack cannot block another stack's restore. */
+const reservedListings = 8;
 
 /**
  * Limits how many restic processes API clients can run at the same time. The limit is needed because even a read-only
@@ -44,7 +46,8 @@ const maxConcurrentListings = 16;
 export class SnapshotLister {
   readonly #manager: Pick<ManagerBackend, "view" | "queryClientOf">;
   readonly #shutdown: AbortSignal;
-  #activeCount = 0;
+  /** The repository path of each running listing. */
+  readonly #activePaths: string[] = [];
 
   constructor(manager: Pick<ManagerBackend, "view" | "queryClientOf">, shutdown: AbortSignal) {
     this.#manager = manager;
@@ -52,12 +55,14 @@ export class SnapshotLister {
   }
 
   async list(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]> {
-    if (this.#activeCount >= maxConcurrentListings)
-      throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(maxConcurrentListings) });
-    this.#activeCount += 1;
+    const paths = this.#activePaths;
+    const limit = maxConcurrentListings + (paths.includes(request.path) ? 0 : reservedListings);
+    if (paths.length >= limit)
+      throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(limit) });
+    paths.push(request.path);
     // The restic process keeps running if the client disconnects, so it counts toward the limit until the node replies.
     const listing = listSnapshots(this.#manager, request, this.#shutdown).finally(() => {
-      this.#activeCount -= 1;
+      paths.splice(paths.indexOf(request.path), 1);
     });
     return await abortable(listing, signal);
   }
