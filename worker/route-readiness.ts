@@ -10,16 +10,18 @@ import type { TaskContext } from "./step.ts";
  * because of a closed port: a restart would not correct the port, and a slow application would never finish starting.
  */
 
-/** The result of the last check. A port is checked until it is open, and again whenever the task's routes change. */
+/** The result of the last check. */
 export interface PortCheck {
   readonly at: MonotonicTime;
   readonly checked: readonly number[];
   readonly closed: readonly number[];
   readonly listeners: readonly string[];
+  /** Set if the ports of a running task were all open before: the time of the first check that found one closed. */
+  readonly closedAt?: MonotonicTime;
 }
 
 export interface RouteReadiness {
-  /** The time of the next check. Absent if all ports are open. */
+  /** The time of the next check. Absent if the task has no route ports. */
   readonly checkAt?: MonotonicTime;
   /** Whether a starting task must keep waiting. */
   readonly isBlocked: boolean;
@@ -30,7 +32,7 @@ export interface RouteReadiness {
 export const routePortTimeoutMs = 60_000;
 /** Most applications open their ports within this time. Reporting them earlier would cost a Raft write for each task. */
 const quietMs = 3_000;
-const pollMs = { first: 10, starting: 250, overdue: 1_000 } as const;
+const pollMs = { first: 10, starting: 250, overdue: 1_000, open: 5_000 } as const;
 
 /** Returns undefined if the task's current ports have not been checked yet. */
 export function getRouteReadiness(context: TaskContext, item: TaskItem): RouteReadiness | undefined {
@@ -38,19 +40,36 @@ export function getRouteReadiness(context: TaskContext, item: TaskItem): RouteRe
   const ports = listCheckedPorts(item);
   if (ports.length === 0) return { isBlocked: false };
   if (portCheck === undefined || !isSame(portCheck.checked, ports)) return undefined;
-  const { at, closed, listeners } = portCheck;
-  if (closed.length === 0) return { isBlocked: false };
-  const elapsedMs = at - (context.startedAt ?? at);
+  const { at, closed, listeners, closedAt } = portCheck;
+  // A server can exit while its container keeps running, for example under a shell script or a file watcher.
+  if (closed.length === 0) return { checkAt: at + pollMs.open, isBlocked: false };
+  const elapsedMs = at - (closedAt ?? context.startedAt ?? at);
   const startPeriodMs = (item.spec.ContainerSpec.Healthcheck?.StartPeriod ?? 0) / nanosPerMs;
   // A restart of skeind resets `startedAt`, so also consult the last report.
   const isOverdue = report?.closedPorts?.isOverdue === true || elapsedMs >= Math.max(routePortTimeoutMs, startPeriodMs);
   const isBlocked = closed.some((port) => item.optionalPorts?.includes(port) !== true);
-  const isQuiet = isBlocked && report?.state === "starting" && report.closedPorts === undefined && elapsedMs < quietMs;
+  const wasOpen =
+    closedAt !== undefined || (report?.closedPorts?.wasOpen === true && isSame(report.closedPorts.ports, closed));
+  const mayOpenSoon = wasOpen || (isBlocked && report?.state === "starting");
+  const isQuiet = mayOpenSoon && report?.closedPorts === undefined && elapsedMs < quietMs;
   return {
     checkAt: at + (isOverdue ? pollMs.overdue : Math.min(pollMs.first + elapsedMs / 4, pollMs.starting)),
     isBlocked,
-    ...(!isQuiet && { closedPorts: { ports: closed, listeners, ...(isOverdue && { isOverdue }) } }),
+    ...(!isQuiet && {
+      closedPorts: { ports: closed, listeners, ...(isOverdue && { isOverdue }), ...(wasOpen && { wasOpen }) },
+    }),
   };
+}
+
+/** Adds `closedAt` to the result of a check, if a port has closed since the task became ready. */
+export function withClosingTime(
+  { portCheck: previous, report }: Pick<TaskContext, "portCheck" | "report">,
+  check: PortCheck,
+): PortCheck {
+  if (report?.state !== "running" || previous === undefined || check.closed.length === 0) return check;
+  if (!isSame(previous.checked, check.checked)) return check;
+  const closedAt = previous.closed.length === 0 ? check.at : previous.closedAt;
+  return closedAt === undefined ? check : { ...check, closedAt };
 }
 
 /** A job is never a backend of a route. */

@@ -273,7 +273,8 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";
-  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task), task.status.closedPorts?.ports]);
+  const { ports, wasOpen } = task.status.closedPorts ?? {};
+  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task), ports, wasOpen]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -129,7 +129,8 @@ function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "cer
   const routes = getRoutes(service).map((route) => ({
     ...route,
     backends: (isPreview(route) ? canaries : tasks)
-      .filter((task) => !isRouteClosed(service, route, task))
+      // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
+      .filter((task) => task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task))
       .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
       .sort(compareByAddress),

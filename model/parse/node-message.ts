@@ -227,7 +227,7 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     anonymousVolumes: list(freeText),
     isStarted: flag,
     closedPorts: objectSchema<ClosedPorts>(
-      { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag },
+      { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag, wasOpen: flag },
       { defaults: { ports: [], listeners: [] } },
     ),
     hostname: freeText,

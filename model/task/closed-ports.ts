@@ -5,14 +5,18 @@ export interface ClosedPorts {
   readonly listeners: readonly string[];
   /** Set once the container has had enough time to start. The task keeps running, and becomes ready if the ports open. */
   readonly isOverdue?: boolean;
+  /** Set if the running task accepted connections on these ports before, so the route's port is not the cause. */
+  readonly wasOpen?: boolean;
 }
 
 /** Limits the size of a task's status. */
 export const maxReportedListeners = 12;
 
-export function describeClosedPorts({ ports, listeners, isOverdue }: ClosedPorts): string {
+export function describeClosedPorts({ ports, listeners, isOverdue, wasOpen }: ClosedPorts): string {
   const subject = `route ${ports.length === 1 ? "port" : "ports"} ${ports.join(", ")}`;
   const found = `the container listens on ${listeners.length === 0 ? "no TCP port" : listeners.join(", ")}`;
+  if (wasOpen === true)
+    return `${subject} stopped accepting connections: ${found}; check the task's log, and restart the service`;
   if (isOverdue !== true) return `waiting for ${subject} to accept connections: ${found}`;
   const fix =
     listeners.length === 0

@@ -56,7 +56,9 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
           hasFailed: !isServed || certificateProblems.some(({ level }) => level === "error"),
           isPending: certificates.some(({ validity }) => validity === undefined),
           hasBackends: ready > 0,
-          hasProblems: problems.length > 0 || portProblems.some(({ isOverdue }) => isOverdue),
+          hasProblems:
+            problems.length > 0 ||
+            portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
         Problems: [
           ...portProblems.map(

@@ -63,6 +63,16 @@ const cause = (port: number) =>
   expect.stringContaining(`route port ${port} does not accept connections: the container listens on 127.0.0.1:3000`);
 
 describe("a closed route port", () => {
+  test("that was open before is reported, and neither starts an update nor changes the backends", () => {
+    const fixture = new Fixture("onfail=rollback");
+    fixture.run("update web skein.http.port=4000");
+    fixture.reportNewest("running", { ...overdue(4000), wasOpen: true });
+    expect(fixture.routes).toMatchObject([
+      { Status: "no-backends", Problems: [expect.stringContaining("route port 4000 stopped accepting connections")] },
+    ]);
+    expect([fixture.service.updateStatus, fixture.backendPorts]).toEqual([undefined, [4000]]);
+  });
+
   test.each([
     ["onfail=pause", "paused"],
     ["onfail=continue", "paused"],

@@ -39,7 +39,7 @@ export function listUnreachableTasks(
  */
 export function needsUpdateStatus({ task, closed }: UnreachableTask, service: ConfiguredService): boolean {
   const { updateStatus, previousSpec } = service;
-  if (updateStatus !== undefined || previousSpec === undefined) return false;
+  if (updateStatus !== undefined || previousSpec === undefined || closed.wasOpen === true) return false;
   if (task.status.state !== "running") return task.byUpdate === true && closed.isOverdue === true;
   const previousPorts = getServiceSettings(previousSpec).routes.map(({ port }) => port);
   return closed.ports.some((port) => !previousPorts.includes(port));

@@ -140,7 +140,10 @@ function reportProgress(
   canary: Canary,
   service: HeldService,
 ): ReconcileResult {
-  const [closed] = activeCanaries.flatMap((task) => getClosedPorts(service, task) ?? []);
+  // A port that closes later must not restart the observation, which would discard the failed requests.
+  const closed = activeCanaries
+    .flatMap((task) => getClosedPorts(service, task) ?? [])
+    .find(({ wasOpen }) => wasOpen !== true);
   if (activeCanaries.filter(isAvailable).length < count || closed !== undefined) {
     const error =
       activeCanaries.find(({ status }) => status.error !== undefined)?.status.error ??

@@ -8,6 +8,7 @@ import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
+import { withClosingTime } from "../../route-readiness.ts";
 import {
   buildFailureReport,
   dataPlaneTimeoutMs,
@@ -239,18 +240,19 @@ export class Executor {
       directory: `${processes}/${container?.pid}`,
       openPorts,
       ports,
+      previouslyOpen: portCheck?.checked.filter((port) => !portCheck.closed.includes(port)) ?? [],
       meshAddress: record.item().gatewayAddress,
       isSelfManaged: container?.network?.isSelfManaged === true,
     });
     // If the process is gone, the engine is about to report its exit. A port that was closed must stay closed until then.
     const { closed = report?.closedPorts?.ports ?? [], listeners = [] } = found ?? portCheck ?? {};
     record.update({
-      portCheck: {
+      portCheck: withClosingTime(record.context, {
         at: clock.monotonic(),
         checked: ports,
         closed: closed.filter((port) => ports.includes(port)),
         listeners,
-      },
+      }),
     });
   }
 

@@ -62,6 +62,8 @@ export async function waitUntilListening(options: ListeningOptions): Promise<voi
 
 interface RoutePortOptions extends SocketSource {
   readonly ports: readonly number[];
+  /** The ports that the last check found open. They get no further test connections, which an application may log. */
+  readonly previouslyOpen: readonly number[];
   /** The address to which the proxies connect. */
   readonly meshAddress: string;
   /** See `ContainerNetwork.isSelfManaged`. Such a container can accept connections without a visible socket. */
@@ -75,14 +77,15 @@ interface RoutePortOptions extends SocketSource {
 export async function findClosedPorts(
   options: RoutePortOptions,
 ): Promise<Pick<PortCheck, "closed" | "listeners"> | undefined> {
-  const { ports, meshAddress, isSelfManaged } = options;
+  const { ports, previouslyOpen, meshAddress, isSelfManaged } = options;
   const sockets = listSockets(options)?.filter(({ address }) => address !== engineDnsAddress);
   if (sockets === undefined) return undefined;
   const isOpen = async (port: number): Promise<boolean> => {
     const candidates = sockets.filter((socket) => socket.port === port && !isLoopback(socket));
     if (candidates.some(isIpv4Wildcard)) return true;
+    if (candidates.length === 0 && !isSelfManaged) return false;
     // NAT decides which of the container's addresses receives the connections to its mesh address.
-    return (candidates.length > 0 || isSelfManaged) && (await acceptsConnection(meshAddress, port));
+    return previouslyOpen.includes(port) || (await acceptsConnection(meshAddress, port));
   };
   const results = await Promise.all(ports.map(isOpen));
   // List the sockets on the route's ports first, because they are the most likely cause.

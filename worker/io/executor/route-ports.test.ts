@@ -92,6 +92,25 @@ describe("a task with an HTTP route", () => {
     expect(last()?.state).toBe("running");
   });
 
+  test("reports a port that closes later, and gives it the full time to open again", async () => {
+    await listenOn(anyAddress);
+    await start(routed(80));
+    await harness.untilState("t1", "running");
+    harness.clock.passedMs += 2 * routePortTimeoutMs;
+    await listenOn(loopback);
+    // Timers do not follow the test's clock, so wake the task with a change that has no effect.
+    harness.leader.change([routed(80, { optionalPorts: [] })]);
+    await until("a closed port", () => {
+      harness.clock.passedMs += 10;
+      return last()?.closedPorts !== undefined;
+    });
+    expect(last()?.state).toBe("running");
+    expect(last()?.closedPorts).toEqual({ ports: [80], listeners: ["127.0.0.1:80"], wasOpen: true });
+    await advanceUntilReported(routePortTimeoutMs, true);
+    await listenOn(anyAddress);
+    await until("the port to be open", () => last()?.closedPorts === undefined);
+  });
+
   test("keeps running when its route moves to a closed port, also after a restart of the worker", async () => {
     await listenOn(anyAddress);
     const worker = await start(routed(80));
@@ -107,11 +126,17 @@ describe("a task with an HTTP route", () => {
 });
 
 describe("findClosedPorts", () => {
-  const find = (port: number, sockets: readonly ListeningSocket[], isSelfManaged = false) =>
+  const find = (
+    port: number,
+    sockets: readonly ListeningSocket[],
+    isSelfManaged = false,
+    previouslyOpen: number[] = [],
+  ) =>
     findClosedPorts({
       directory: "",
       openPorts: () => sockets,
       ports: [port],
+      previouslyOpen,
       meshAddress: "127.0.0.1",
       isSelfManaged,
     });
@@ -125,6 +150,8 @@ describe("findClosedPorts", () => {
     expect(await find(port, [], true)).toMatchObject({ closed: [] });
     expect(await find(port, [{ address: "127.0.0.11", port }])).toEqual({ closed: [port], listeners: [] });
     await once(server.close(), "close");
+    expect(await find(port, [{ address: "10.0.1.3", port }], false, [port])).toMatchObject({ closed: [] });
+    expect(await find(port, [], false, [port])).toMatchObject({ closed: [port] });
     expect(await find(port, [{ address: "::", port }])).toMatchObject({ closed: [] });
     expect(await find(port, [{ address: "10.0.1.3", port }])).toMatchObject({ closed: [port] });
     expect(await find(port, [{ address: "::", port, isIpv6Only: true }])).toEqual({
