@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import { getTaskBackendName, type Layout } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 
@@ -15,7 +14,11 @@ export const challengeResponders = { proxy: "proxy", task: "task" } as const;
 /** The health check fails while this key exists. */
 export const outOfServiceKey = "out-of-service";
 
-export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: Layout): RouteMap {
+export function createRouteMap(
+  { routes, isOutOfService }: ProxyState,
+  layout: Layout,
+  getRouteKey: (id: string) => string,
+): RouteMap {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
@@ -23,7 +26,7 @@ export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: L
   for (const { id, hosts, path, isHttps, usesAcme } of routes) {
     const name = backends.get(id);
     if (name === undefined) continue;
-    const routeKey = hash("sha256", id).slice(0, 24);
+    const routeKey = getRouteKey(id);
     map[routeKey] = getTaskBackendName({ name });
     const backend = `${name}:${routeKey}`;
     for (const host of hosts) {

@@ -346,7 +346,7 @@ export class IngressProxy {
     return {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),
       layout,
-      routeMap: createRouteMap(state, layout),
+      routeMap: createRouteMap(state, layout, getRouteKey),
       certificates: Object.fromEntries(state.certificates.map(({ host, pem }) => [host, hash("sha256", pem)])),
     };
   }
@@ -363,4 +363,9 @@ export class IngressProxy {
  */
 function getFingerprint(item: RouteOrCertificate): string {
   return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));
+}
+
+/** Identifies a route between the edge and the router. Unlike a backend name, the key is never reused for another route. */
+function getRouteKey(id: string): string {
+  return hash("sha256", id).slice(0, 24);
 }
