@@ -1,11 +1,13 @@
 import type { NodeId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
 import type { View } from "../cluster/view.ts";
+import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { getHostname } from "../node/description.ts";
-import { isCanaryPhase } from "../release/hold.ts";
+import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
 import { releaseLabels } from "../release/release-command.ts";
 import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
+import type { ServiceSpec } from "../service/spec.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
 import { isMoveInProgress } from "../volume/move.ts";
 
@@ -49,7 +51,8 @@ export interface Operation {
 export type OperationView = Pick<View, "node" | "tasksOfService" | "unfinishedBackupRuns">;
 
 export function listOperations(view: OperationView, service: Service): readonly Operation[] {
-  const runs = [...view.unfinishedBackupRuns()]
+  const mayHaveRuns = hasEverHad(service, ({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));
+  const runs = (mayHaveRuns ? [...view.unfinishedBackupRuns()] : [])
     .filter((run) => run.service?.id === service.id && (run.kind === "backup" || isRestoreOrRecovery(run)))
     .sort((left, right) => left.number - right.number);
   const dataOperations = [...listMoves(view, service), ...runs.map(fromRun)].map((operation) =>
@@ -65,7 +68,8 @@ type DataOperation = Operation & { readonly id: string; readonly slot: number };
 function listUpdateOperations(view: OperationView, service: Service): readonly Operation[] {
   const update = getUpdateOperation(service);
   // A release command outlives its update, because a rollback or another update never interrupts the command.
-  const tasks = mayHaveReleaseTask(service) ? [...view.tasksOfService(service.id)] : [];
+  const mayHaveReleaseTask = hasEverHad(service, ({ Labels }) => Labels[releaseLabels.command] !== undefined);
+  const tasks = mayHaveReleaseTask ? [...view.tasksOfService(service.id)] : [];
   const running = tasks.filter((task) => runsReleaseCommand(view, task));
   const isCurrent = running.some(({ id }) => id === service.updateStatus?.hold?.releaseTaskId);
   if (isCurrent) return [{ kind: "release", name: "the release command" }];
@@ -74,10 +78,10 @@ function listUpdateOperations(view: OperationView, service: Service): readonly O
   return update === undefined ? earlier : [...earlier, update];
 }
 
-/** Spares the planner from reading all tasks of a service that has never had a release command. */
-function mayHaveReleaseTask({ spec, previousSpec, revisions = [] }: Service): boolean {
-  const specs = [spec, previousSpec ?? spec, ...revisions.map((revision) => revision.spec)];
-  return specs.some(({ Labels }) => Labels[releaseLabels.command] !== undefined);
+/** Checks the current and the earlier specs. This spares the planner from reading tasks and runs for most services. */
+function hasEverHad(service: Service, matches: (spec: ServiceSpec) => boolean): boolean {
+  const { spec, previousSpec = spec, revisions = [] } = getRequestedService(service);
+  return matches(spec) || matches(previousSpec) || revisions.some((revision) => matches(revision.spec));
 }
 
 /** Returns the service's unfinished update. Without the tasks, a release command counts as not started. */
