@@ -21,7 +21,7 @@ const soakParts = [
   soak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
   soak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
-  soak("model", "2,000 random histories of the planner", [
+  soak("model", "2,000 random histories of the planner, and 5,000 with data and permissions", [
     "test/model/model.test.ts",
     "test/model/corrupt-rows.test.ts",
     "manager/plan/release/held-update.test.ts",

@@ -78,9 +78,9 @@ export interface Service {
   /** The time when the service was last started after a stop. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
   /**
-   * The slot numbers that had a task when the service was last stopped. The service reuses these slots when it is
-   * started again, because the slot number determines which volume data a task gets. The numbers have to be stored
-   * because scaling down can leave gaps in them.
+   * The slot numbers that the service had when it was last stopped or updated, oldest first. Starting and scaling up
+   * reuse these slots, and scaling down keeps the first ones, because the slot number determines which volume data a
+   * task gets.
    */
   readonly stoppedSlots?: readonly number[];
   readonly rebalance?: RebalanceStatus;
