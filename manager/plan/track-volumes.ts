@@ -12,6 +12,7 @@ import {
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
@@ -58,6 +59,8 @@ function updateCopiesForService(draft: Draft, service: Service, now: Instant): v
   if (service.removedAt !== undefined) storeInferredCopies(draft, [service], now);
   const before = draft.before("service", service.id);
   if (before === undefined || (before.spec === service.spec && before.removedAt === service.removedAt)) return;
+  const hadVolumes = listActiveSpecs(before).some(({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));
+  if (!hadVolumes && service.removedAt === undefined) return;
   // Drop the records that exist only for the sake of a service, so that a new deployment starts fresh.
   for (const copy of draft.find("volume", "absent", "yes")) {
     const isNeeded = copy.isDeleted === true ? isUsedByService(draft, copy) : service.removedAt === undefined;
