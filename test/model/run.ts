@@ -30,7 +30,7 @@ export function runSeed(seed: number, hasStorage = false): string | undefined {
 }
 
 /** Runs a history and returns the violated invariant, if any. */
-export function findViolation(lines: readonly string[], mode: SimulationOptions): string | undefined {
+function findViolation(lines: readonly string[], mode: SimulationOptions): string | undefined {
   const simulation = new ClusterSimulation(mode);
   try {
     for (const line of lines) simulation.take(line);

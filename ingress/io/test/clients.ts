@@ -11,7 +11,7 @@ export interface ClientOptions {
   readonly ca: string;
 }
 
-export interface ClientRequest {
+interface ClientRequest {
   readonly method: string;
   readonly path: string;
   readonly body?: Buffer | undefined;
