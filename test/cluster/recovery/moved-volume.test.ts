@@ -48,5 +48,5 @@ describe.runIf(process.getuid?.() === 0)("a state restore from before a volume c
     await until("the task to run on w2", async () =>
       /w2 +Running +Running/.test(await run(restored, "service", "ps", "moved")),
     );
-  }, 90_000);
+  });
 });
