@@ -15,7 +15,7 @@ import type { ServiceChange } from "./service-effects.ts";
  * next deploy would then give the deployer root access to the nodes.
  */
 
-/** Throws if the change, whoever made it, gives a privilege to an image that is not trusted. */
+/** Throws if a change by any caller gives a privilege to an image that is not trusted. */
 export function requireTrustedImage(view: View, { before, after }: ServiceChange): void {
   const { spec } = getRequestedService(after);
   const image = findTaskImage(view, { spec: spec.TaskTemplate, serviceLabels: spec.Labels });

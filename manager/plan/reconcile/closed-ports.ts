@@ -47,7 +47,7 @@ export function needsUpdateStatus({ task, closed }: UnreachableTask, service: Co
 
 /**
  * Whether the closed port was noticed long after the label change that caused it, as happens when Skein is upgraded.
- * Nobody expects such a change to be rolled back.
+ * A user does not expect such a change to be rolled back.
  */
 export function isTooLateToRollBack(service: ConfiguredService, noticedAt: Instant): boolean {
   const isLabelChange = service.previousSpecVersion === service.specVersion;
