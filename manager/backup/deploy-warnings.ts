@@ -30,7 +30,7 @@ export function getBackupWarnings(spec: ServiceSpec): readonly string[] {
 
 /**
  * Returns a warning about the anonymous volumes that a task's node has reported. Many images declare a `VOLUME` that
- * nobody needs. Without backups, only an anonymous volume that overlaps a named volume is likely to be a mistake.
+ * is not needed. Without backups, only an anonymous volume that overlaps a named volume is likely to be a mistake.
  */
 export function getAnonymousVolumeWarning(
   paths: readonly string[],
