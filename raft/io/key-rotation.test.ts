@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytes, eventually, type Overrides, TestCluster, type TestMember, until } from "../test/cluster.ts";
-import { faultyFiles } from "../test/faulty-files.ts";
-import { KeyMissingError } from "./errors.ts";
+import { faultyFiles, systemError } from "../test/faulty-files.ts";
+import { DiskError, KeyMissingError } from "./errors.ts";
 import type { FileLayer } from "./files.ts";
 import { nameOfKey, plain } from "./keys.ts";
 
@@ -117,6 +117,21 @@ test("rejects a key that is not 32 bytes long, and honors the abort signal", asy
   const signal = AbortSignal.abort(new Error("cancelled by the caller"));
   await expect(member.running.rotateKey(second, { signal })).rejects.toThrow("cancelled by the caller");
   expect(member.running.keysInUse()).toEqual([nameOfKey(first)]);
+});
+
+test("stops the member if the directory cannot be read while a snapshot is published", async () => {
+  let isBroken = false;
+  const files = faultyFiles(({ name }) => {
+    if (isBroken && name === "list") throw systemError("EIO");
+    return undefined;
+  });
+  const errors: string[] = [];
+  const log = (level, message) => level === "error" && errors.push(message);
+  await bootstrapMember({ encryptionKey: first, files, log });
+  isBroken = true;
+  await member.running.rotateKey(second).catch(() => undefined);
+  await eventually(() => errors.length > 0, "an error");
+  expect(member.fatal).toEqual([expect.any(DiskError)]);
 });
 
 /**

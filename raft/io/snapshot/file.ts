@@ -51,12 +51,12 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
   const path = join(directory, name);
   await wrapDiskError(files.rename(written.path, path));
   await wrapDiskError(files.syncDirectory(directory));
-  const olderSnapshotNames = (await listSnapshotNames(store)).filter((other) => other < name).reverse();
+  const olderSnapshotNames = (await wrapDiskError(listSnapshotNames(store))).filter((other) => other < name).reverse();
   for (const [age, other] of olderSnapshotNames.entries()) {
     const otherPath = join(directory, other);
     if (age >= keep || !(await hasCurrentKey(store, otherPath))) await removeFile(store, otherPath);
   }
-  for (const partial of await listPartialNames(store)) {
+  for (const partial of await wrapDiskError(listPartialNames(store))) {
     if (Number(partial.slice(8, 24)) <= written.header.index) await removeFile(store, join(directory, partial));
   }
   return { ...written, path };
