@@ -1,12 +1,13 @@
 import { globSync } from "node:fs";
 import { basename } from "node:path";
-import { longSuites, runSuites } from "./e2e/suites.ts";
+import { longSuites, newestEngineSuites, runSuites } from "./e2e/suites.ts";
 import { needsRoot, root, runSteps, type Step } from "./runner/step.ts";
 import { exitWithSummary } from "./runner/summary.ts";
 
 /*
  * `npm run test:long` runs the tests that are too slow for `npm test`. Every `NAME.long.ts` file is
- * a part called NAME. `npm run test:long -- PART...` runs only the named parts.
+ * a part called NAME. `npm run test:long -- PART...` runs only the named parts, and `newest` selects all
+ * `newest:*` parts.
  */
 
 const setup: Step = {
@@ -40,9 +41,11 @@ const fileParts = longFiles.map((file) => ({
   what: file,
   command: ["vitest", "run", "--config", "test/long.config.ts", file],
 }));
-const parts: readonly Step[] = [...soakParts, ...fileParts, ...longSuites];
+const parts: readonly Step[] = [...soakParts, ...fileParts, ...longSuites, ...newestEngineSuites];
 
-const selected = process.argv.slice(2);
+const selected = process.argv
+  .slice(2)
+  .flatMap((name) => (name === "newest" ? newestEngineSuites.map((suite) => suite.name) : [name]));
 const unknown = selected.filter((name) => !parts.some((part) => part.name === name));
 if (unknown.length > 0) {
   console.error(`unknown part: ${unknown.join(", ")}. Parts: ${parts.map((part) => part.name).join(", ")}`);
@@ -52,6 +55,7 @@ const isSelected = ({ name }: Step): boolean => selected.length === 0 || selecte
 exitWithSummary([
   ...(await runSteps([setup, ...[...soakParts, ...fileParts].filter(isSelected)])),
   ...(await runSuites(longSuites.filter(isSelected))),
+  ...(await runSuites(newestEngineSuites.filter(isSelected))),
 ]);
 
 function soak(name: string, what: string, files: readonly string[]): Step {

@@ -22,7 +22,7 @@ export interface UpOptions {
   readonly agents: boolean;
   /**
    * A directory with dockerd and containerd. By default, an existing lab keeps its engine and a new lab uses the
-   * installed engine.
+   * directory in SKEIN_LAB_ENGINE, or else the installed engine.
    */
   readonly engine?: string | undefined;
   /** If true, the hosts have no IPv4 address. This option applies only to a new lab, and cannot be changed later. */
@@ -237,8 +237,10 @@ export class Lab {
   }
 
   #writeSize(requested: Pick<UpOptions, keyof LabSize>): LabSize {
-    const before: LabSize = this.#readSize() ?? { managers: 0, workers: 0, agents: false };
-    const engine = requested.engine === undefined ? before.engine : resolveEngineDirectory(requested.engine);
+    const existing = this.#readSize();
+    const before: LabSize = existing ?? { managers: 0, workers: 0, agents: false };
+    const directory = requested.engine ?? (existing === undefined ? process.env["SKEIN_LAB_ENGINE"] : undefined);
+    const engine = directory === undefined ? before.engine : resolveEngineDirectory(directory);
     if (requested.ipv6Only === true && before.ipv6Only !== true && this.hosts.length > 0) {
       throw new Error(
         `--ipv6-only: lab ${this.name} already has IPv4 addresses; run "down" first, or choose another --name`,

@@ -16,13 +16,16 @@ type DebianSuite = "trixie" | "sid";
 
 const packages = ["docker.io", "containerd"];
 
+/** The directory that `downloadContainerdEngine` fills. */
+export const containerdEngineDirectory = getEngineDirectory(cacheDirectory, "sid");
+
 /**
  * Returns a directory that contains the Docker Engine binaries of a Debian suite, for use in labs. The binaries are
  * downloaded once, using separate package lists, and are not installed. The host's apt state therefore does not change.
  * Other binaries, such as runc, come from the host.
  */
 export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
-  const directory = `${cache}/engine-${suite}-${process.arch}`;
+  const directory = getEngineDirectory(cache, suite);
   if (existsSync(directory)) return directory;
   const workDirectory = `${directory}.part`;
   rmSync(workDirectory, { recursive: true, force: true });
@@ -50,6 +53,10 @@ export async function downloadContainerdEngine(): Promise<string> {
   const settings = `${directory}/daemon.json`;
   if (!existsSync(settings)) writeFileSync(settings, JSON.stringify({ features: { "containerd-snapshotter": true } }));
   return directory;
+}
+
+function getEngineDirectory(cache: string, suite: DebianSuite): string {
+  return `${cache}/engine-${suite}-${process.arch}`;
 }
 
 async function download(workDirectory: string, suite: DebianSuite): Promise<void> {

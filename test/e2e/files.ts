@@ -58,9 +58,6 @@ export const operationsFiles = toPaths([
   "monitoring/resource-usage",
 ]);
 
-/** The files that `test:long` repeats with containerd's image store. */
-export const imageStoreFiles = toPaths(["services/lifecycle", "services/registry", "services/volumes"]);
-
 /** Files that start their own lab. */
 export const ownLabFiles = toPaths(["monitoring/doctor", "recovery/backup"]);
 

@@ -1,16 +1,12 @@
 import { globSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
-import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setup/newer-engine.ts";
-import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import {
-  clusterFiles,
-  featureFiles,
-  imageStoreFiles,
-  operationsFiles,
-  ownLabFiles,
-  packageFiles,
-  slowOwnLabFiles,
-} from "./files.ts";
+  containerdEngineDirectory,
+  downloadContainerdEngine,
+  downloadNewerEngine,
+} from "../../deploy/setup/newer-engine.ts";
+import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
+import { clusterFiles, featureFiles, operationsFiles, ownLabFiles, packageFiles, slowOwnLabFiles } from "./files.ts";
 import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/previous-version.ts";
 
 /** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
@@ -75,7 +71,7 @@ export const suites: readonly Suite[] = [
       "worker/engine/docker/attachable-network.e2e.ts",
       "worker/io/worker.e2e.ts",
     ],
-    env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_E2E_STORE: "containerd" },
+    env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_LAB_ENGINE: containerdEngineDirectory },
     download: downloadContainerdEngine,
   }),
 ];
@@ -94,12 +90,6 @@ export const longSuites: readonly Suite[] = [
     files: operationsFiles,
     env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
   }),
-  suite("images", "services, registries and volumes on five nodes with containerd's image store", {
-    config: "test/e2e/vitest.config.ts",
-    files: imageStoreFiles,
-    env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1", SKEIN_E2E_STORE: "containerd" },
-    download: downloadContainerdEngine,
-  }),
   suite("firewalls", "the data plane with iptables, nftables and firewalld", {
     config: "overlay-net/io/test/vitest.config.ts",
     files: networkFiles.filter(isFirewallTest),
@@ -117,6 +107,23 @@ export const longSuites: readonly Suite[] = [
 ];
 
 checkAssignments([...suites, ...longSuites]);
+
+/** These suites already select their own engines. */
+const ownEngineSuites = ["e2e:newer", "e2e:containerd"];
+
+/**
+ * All other suites again, on Debian unstable's engine with the containerd image store. `npm run test:long` runs them.
+ * SKEIN_LAB_ENGINE selects another engine.
+ */
+export const newestEngineSuites: readonly Suite[] = [...suites, ...longSuites]
+  .filter(({ name }) => !ownEngineSuites.includes(name))
+  .map((original) => ({
+    ...original,
+    name: original.name.replace("e2e:", "newest:"),
+    what: `${original.what}, on the newest engine`,
+    env: { SKEIN_LAB_ENGINE: process.env["SKEIN_LAB_ENGINE"] ?? containerdEngineDirectory, ...original.env },
+    skipReason: async () => (await original.skipReason?.()) ?? tryDownload(downloadContainerdEngine),
+  }));
 
 /**
  * The number of suites that run in parallel. More than two concurrent labs overload two CPU cores. LANES=1 runs the
@@ -154,22 +161,24 @@ interface SuiteOptions {
 }
 
 function suite(name: string, what: string, { config, files, env, download }: SuiteOptions): Suite {
-  const tryDownload = async (): Promise<string | undefined> => {
-    try {
-      await download?.();
-      return undefined;
-    } catch (error) {
-      return `download failed: ${getErrorMessage(error)}`;
-    }
-  };
   return {
     name: `e2e:${name}`,
     what,
     files,
     command: ["vitest", "run", "--config", config, ...files],
     env: env ?? { SKEIN_LAB: `${labPrefix}${name.slice(0, 3)}` },
-    skipReason: () => needsRoot() ?? tryDownload(),
+    skipReason: () => needsRoot() ?? tryDownload(download),
   };
+}
+
+/** Returns the reason why the download failed, or undefined if it succeeded. */
+async function tryDownload(download: SuiteOptions["download"]): Promise<string | undefined> {
+  try {
+    await download?.();
+    return undefined;
+  } catch (error) {
+    return `download failed: ${getErrorMessage(error)}`;
+  }
 }
 
 /** Throws if an end-to-end file would never run, or if a suite lists a file that does not exist. */

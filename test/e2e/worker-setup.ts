@@ -1,20 +1,10 @@
 import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startEngines } from "../../deploy/lab/lab.ts";
-import { downloadContainerdEngine } from "../../deploy/setup/newer-engine.ts";
 
-/**
- * Starts a lab with one Docker Engine, unless SKEIN_ENGINE_SOCKET points to an existing engine.
- * SKEIN_E2E_STORE=containerd selects the containerd image store.
- */
+/** Starts a lab with one Docker Engine, unless SKEIN_ENGINE_SOCKET points to an existing engine. */
 export async function setup(): Promise<(() => Promise<void>) | undefined> {
   if (process.env["SKEIN_ENGINE_SOCKET"] !== undefined) return undefined;
-  const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await downloadContainerdEngine() : undefined;
-  const lab = await startEngines(
-    process.env["SKEIN_LAB"] ?? "e2eengine",
-    1,
-    await buildDemoImages(() => undefined),
-    engine,
-  );
+  const lab = await startEngines(process.env["SKEIN_LAB"] ?? "e2eengine", 1, await buildDemoImages(() => undefined));
   process.env["SKEIN_ENGINE_SOCKET"] = lab.host("w1").engineSocket;
   return () => lab.down();
 }
