@@ -1,9 +1,9 @@
 /**
- * The seeds that `npm test` uses. `generator/sequence.test.ts` checks that they cover every kind of object and command.
+ * The seeds of `e2e:differential`. `generator/sequence.test.ts` checks that they cover every kind of object and command.
  */
 export const quickSeeds: readonly number[] = [9, 12, 17];
 
-/** The seeds of `npm run test:long`, unless the SEEDS environment variable overrides them. */
+/** The seeds of `differential.long.ts`, unless the SEEDS environment variable overrides them. */
 export const longSeeds = "1-20";
 
 /** Parses a list of seeds and ranges, such as `7,20-29`. */

@@ -14,7 +14,6 @@ export const clusterFiles = toPaths([
   "recovery/node-failures",
   "security/invalid-requests",
   "recovery/partitions",
-  "services/orchestration",
   "recovery/quorum-loss",
   "install/old-state-format",
 ]);
@@ -29,18 +28,12 @@ export const featureFiles = toPaths([
   "images/build",
   "security/audit",
   "security/autolock",
-  "monitoring/dashboard",
   "security/remote-api",
   "security/roles",
   "security/ca-rotation",
-  "security/read-only-socket",
   "networking/connect",
   "networking/dns-records",
-  "networking/standby-dns",
-  "networking/dual-stack",
   "networking/encryption",
-  "networking/local-networks",
-  "networking/dns-truncation",
   "networking/standalone-containers",
   "services/volumes",
   "services/volume-move",
@@ -58,6 +51,17 @@ export const operationsFiles = toPaths([
   "monitoring/resource-usage",
 ]);
 
+/** Variations of features whose main path the other files or the unit tests cover. `test:long` runs them. */
+export const variationFiles = toPaths([
+  "services/orchestration",
+  "networking/dual-stack",
+  "networking/standby-dns",
+  "networking/dns-truncation",
+  "networking/local-networks",
+  "monitoring/dashboard",
+  "security/read-only-socket",
+]);
+
 /** Files that start their own lab. */
 export const ownLabFiles = toPaths(["monitoring/doctor", "recovery/backup"]);
 
@@ -68,7 +72,12 @@ export const slowOwnLabFiles = toPaths(["install/debian", "recovery/clock-skew",
 export const packageFiles = toPaths(["install/package", "install/debian"]);
 
 /** All files that use a shared cluster, in the order in which they run within a suite. */
-export const sharedLabFiles: readonly string[] = [...clusterFiles, ...operationsFiles, ...featureFiles];
+export const sharedLabFiles: readonly string[] = [
+  ...clusterFiles,
+  ...operationsFiles,
+  ...featureFiles,
+  ...variationFiles,
+];
 
 function toPaths(names: readonly string[]): readonly string[] {
   return names.map((name) => `test/e2e/${name}.e2e.ts`);

@@ -6,7 +6,15 @@ import {
   downloadNewerEngine,
 } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
-import { clusterFiles, featureFiles, operationsFiles, ownLabFiles, packageFiles, slowOwnLabFiles } from "./files.ts";
+import {
+  clusterFiles,
+  featureFiles,
+  operationsFiles,
+  ownLabFiles,
+  packageFiles,
+  slowOwnLabFiles,
+  variationFiles,
+} from "./files.ts";
 import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/previous-version.ts";
 
 /** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
@@ -29,7 +37,7 @@ export const suites: readonly Suite[] = [
     files: clusterFiles,
     env: { SKEIN_LAB: labPrefix },
   }),
-  suite("features", "access, dashboard, networks and volumes on a second cluster", {
+  suite("features", "access, networks and volumes on a second cluster", {
     config: "test/e2e/vitest.config.ts",
     files: featureFiles,
     env: { SKEIN_LAB: `${labPrefix}b`, SKEIN_E2E_EMPTY: "1" },
@@ -45,10 +53,6 @@ export const suites: readonly Suite[] = [
   suite("network", "the data plane", {
     config: "overlay-net/io/test/vitest.config.ts",
     files: networkFiles.filter((file) => !isFirewallTest(file)),
-  }),
-  suite("differential", "generated commands on Skein and on Docker Swarm", {
-    config: "test/differential/vitest.config.ts",
-    files: find("test/differential/*.e2e.ts"),
   }),
   suite("upgrade", `upgrade from version ${previousCommit}, and downgrade`, {
     config: "test/e2e/upgrade.config.ts",
@@ -89,6 +93,15 @@ export const longSuites: readonly Suite[] = [
     config: "test/e2e/vitest.config.ts",
     files: operationsFiles,
     env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
+  }),
+  suite("variations", "update orders, IPv6, DNS limits, the dashboard", {
+    config: "test/e2e/vitest.config.ts",
+    files: variationFiles,
+    env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1" },
+  }),
+  suite("differential", "generated commands on Skein and on Docker Swarm", {
+    config: "test/differential/vitest.config.ts",
+    files: find("test/differential/*.e2e.ts"),
   }),
   suite("firewalls", "the data plane with iptables, nftables and firewalld", {
     config: "overlay-net/io/test/vitest.config.ts",
