@@ -81,7 +81,12 @@ const healthPath = "/.well-known/skein/health";
 const noResponseStatus = 425;
 const noResponseHeader = "skein-no-response";
 const isNoResponse = `{ res.hdr(${noResponseHeader}) -m found }`;
-const isIdempotent = "{ method GET HEAD OPTIONS PUT DELETE }";
+/**
+ * A request with a body is never repeated. HAProxy 2 skips the edge's response rules if the router closes the connection
+ * during an upload, so the client would get the internal status.
+ */
+const isRepeatable =
+  "{ method GET HEAD OPTIONS PUT DELETE } !{ req.hdr_val(content-length) gt 0 } !{ req.hdr(transfer-encoding) -m found }";
 export const noResponseFile = "no-response.http";
 const noResponseBody = "502 Bad Gateway: the application sent no valid response\n";
 export const noResponseMessage = [
@@ -146,7 +151,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...renderHealthRules(mapFile),
       ...renderRoutingRules(state, mapFile),
       `http-request set-header ${routeHeader} %[var(txn.backend),field(2,:)]`,
-      `http-request disable-l7-retry unless ${isIdempotent}`,
+      `http-request disable-l7-retry unless ${isRepeatable}`,
       ...uploadFrontendRules,
       // The router has logged every request to which it responds.
       "http-response set-log-level silent",
@@ -195,9 +200,9 @@ export function renderBackends(layout: Layout, configDirectory: string, routerSo
       "http-request set-var(txn.url) base",
       `http-request set-var(txn.backend) req.hdr(${routeHeader}),map_beg(${configDirectory}/${routeMapFile})`,
       `http-request del-header ${routeHeader}`,
-      // HAProxy 2.4 can skip the edge's response rules if an upload fails, so do not rely on them for a POST.
-      `http-request set-var(txn.is_final) bool(1) unless ${isIdempotent}`,
+      `http-request set-var(txn.is_final) bool(1) unless ${isRepeatable}`,
       `http-after-response set-status 502 if { var(txn.is_final) -m found } ${isNoResponse}`,
+      `http-after-response del-header ${noResponseHeader} if { var(txn.is_final) -m found }`,
       "use_backend %[var(txn.backend)]",
     ]),
     ...layout.map(renderTaskBackend),

@@ -19,6 +19,7 @@ const requests = {
   GET: { method: "GET", isRepeatable: true },
   DELETE: { method: "DELETE", isRepeatable: true },
   POST: { method: "POST", body: Buffer.from("amount=10") },
+  PUT: { method: "PUT", body: Buffer.from("amount=10") },
   "large POST": { method: "POST", body: largeBody },
   "large PUT": { method: "PUT", body: largeBody },
 };
