@@ -16,7 +16,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isLive } from "../../model/task/task.ts";
-import { isOutdatedCopy, type VolumeMark } from "../../model/volume/mark.ts";
+import { getLastDecisionTime, isOutdatedCopy, type VolumeMark } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
 import { createUserLookup, findMountingTasks, isReportAwaited, isUsedByService } from "../volume/copies.ts";
 
@@ -27,7 +27,8 @@ import { createUserLookup, findMountingTasks, isReportAwaited, isUsedByService }
 export function storeInventory(draft: Draft, node: Node, inventory: VolumeInventory, now: Instant): void {
   const { volumes, ...summary } = inventory;
   const previous = draft.volumeReport(node.id);
-  const report = { id: node.id, meta: previous?.meta ?? newMeta(now), ...summary };
+  const firstHostname = previous?.firstHostname ?? getHostname(node);
+  const report = { id: node.id, meta: previous?.meta ?? newMeta(now), firstHostname, ...summary };
   if (inventory.isOverdue === true) {
     // The known copies stay as they are. A report is partial if the node may have more volumes than it lists.
     const storeId = getVolumeStoreId(node) ?? inventory.storeId;
@@ -38,18 +39,14 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
   const reportedNames = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id))
     if (!reportedNames.has(copy.name)) handleUnreportedCopy(draft, copy, inventory);
-  // Accept claims about the copies on other nodes only when the cluster state can lack a decision. Otherwise a node
-  // could stop any service with volumes at any time.
-  const acceptsClaims = previous === undefined || previous.isFromBackup === true || previous.isOverdue === true;
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
     const before = draft.volume(volumeId(node.id, volume.name));
     if (before === undefined && --capacity < 0) continue;
     const after = mergeReportedVolume(draft, before, volume, { node, storeId: inventory.storeId, now });
     if (!isSame(after, before)) draft.put("volume", after);
-    if (after.mark === undefined) continue;
-    adoptMark(draft, after, after.mark, now);
-    if (acceptsClaims) markReplacedCopies(draft, after, after.mark, now);
+    if (after.mark !== undefined) applyMark(draft, after, after.mark, now);
+    stopTasksIfOutdated(draft, after.id, now);
   }
 }
 
@@ -97,28 +94,37 @@ function mergeReportedVolume(
   return isLost ? before : after;
 }
 
-/** Applies a decision that a node has stored, unless the cluster state has the same or a later decision. */
-function adoptMark(draft: Draft, copy: Volume, mark: VolumeMark, now: Instant): void {
-  const { at, isSuperseded, replacedBy, replaces } = mark;
-  if (at <= (copy.decidedAt ?? 0)) return;
-  if (isSuperseded !== true) {
-    draft.put("volume", { ...clearAbandonmentFields(copy), decidedAt: at, ...(replaces && { replaces }) });
-    return;
-  }
-  const supersededAt = copy.supersededAt ?? at;
-  const superseded = { ...omit(copy, ["isChosen"]), supersededAt, decidedAt: at, ...(replacedBy && { replacedBy }) };
-  draft.put("volume", superseded);
-  if (!isOutdatedCopy(superseded)) return;
-  for (const task of findMountingTasks(draft, copy).filter(isLive)) {
-    const neverStarted = task.desiredState === "ready" && { neverStarted: true };
-    draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
+/** Later decisions count up from a mark's time, so a node must not be able to use up the range of safe integers. */
+const maxUnverifiedLeadMs = 365 * 24 * 3_600_000;
+
+/** Applies the decision that a node has stored for its copy. An unverified mark can only take that copy out of use. */
+function applyMark(draft: Draft, copy: Volume, mark: VolumeMark, now: Instant): void {
+  const { at, isSuperseded, isUnverified, replaces = [] } = mark;
+  if (isUnverified === true && (isSuperseded !== true || at > now + maxUnverifiedLeadMs)) return;
+  if (at > (copy.decidedAt ?? 0)) draft.put("volume", withDecision(copy, mark));
+  if (isUnverified === true || replaces.length === 0) return;
+  // The nodes of the replaced copies may have been down at the time of the decision, so they may have no mark.
+  for (const other of [...draft.volumesNamed(copy.name)]) {
+    const isReplaced = other.storeId !== undefined && replaces.includes(other.storeId) && mayHoldLocalData(other);
+    if (!isReplaced || at <= getLastDecisionTime(other)) continue;
+    draft.put("volume", withDecision(other, { at, isSuperseded: true, replacedBy: copy.hostname }));
+    // After a state restore, the other node's report may still show that the data has moved back since then.
+    if (draft.volumeReport(other.nodeId)?.isFromBackup !== true) stopTasksIfOutdated(draft, other.id, now);
   }
 }
 
-/** Marks the copies that the reported copy has replaced. Their nodes may have been down when that happened. */
-function markReplacedCopies(draft: Draft, current: Volume, { at, replaces = [] }: VolumeMark, now: Instant): void {
-  for (const copy of replaces.length === 0 ? [] : [...draft.volumesNamed(current.name)]) {
-    if (copy.storeId !== undefined && replaces.includes(copy.storeId) && copy.content === "data")
-      adoptMark(draft, copy, { at, isSuperseded: true, replacedBy: current.hostname }, now);
+function withDecision(copy: Volume, { at, isSuperseded, replacedBy, replaces }: VolumeMark): Volume {
+  if (isSuperseded !== true)
+    return { ...omit(clearAbandonmentFields(copy), ["replaces"]), decidedAt: at, ...(replaces && { replaces }) };
+  const supersededAt = copy.supersededAt ?? at;
+  return { ...omit(copy, ["isChosen"]), supersededAt, decidedAt: at, ...(replacedBy && { replacedBy }) };
+}
+
+function stopTasksIfOutdated(draft: Draft, id: string, now: Instant): void {
+  const copy = draft.volume(id);
+  if (copy === undefined || !isOutdatedCopy(copy)) return;
+  for (const task of findMountingTasks(draft, copy).filter(isLive)) {
+    const neverStarted = task.desiredState === "ready" && { neverStarted: true };
+    draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
 }

@@ -60,8 +60,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     ...(storeId !== undefined && { storeId }),
   };
   const hasNoRunningTask = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  const replacedCopies = otherCopies.filter(({ content }) => content === "data");
-  const current = recordReplacement(clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
+  const replacedCopies = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
+  const current = recordReplacement(draft, clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
   draft.put("volume", { ...current, ...(hasNoRunningTask && { isChosen: true }) });
   return { id: chosenCopy.id, warnings };
 }

@@ -88,7 +88,7 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
     if (copy.content !== "empty" && copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true)
       continue;
     const content = copy.content === "empty" ? "mounted" : copy.content;
-    const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now) };
+    const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now), replaces: [] };
     draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), content, ...decision });
   }
 }
@@ -144,10 +144,12 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
   const copiesOnHost = draft.find("volume", "host", `${hostname}/${name}`);
   const hasLeft = (copy: Volume): boolean =>
     isDetached(draft, copy) || draft.node(copy.nodeId)?.status.state === "down";
+  // Otherwise any node could take over the tasks of a down node by reporting that node's hostname and store ID.
+  const hasJoinedAs = ({ nodeId }: Volume): boolean => draft.volumeReport(nodeId)?.firstHostname === hostname;
   for (const previous of copiesOnHost.length < 2 ? [] : copiesOnHost.filter(hasLeft)) {
     const current = draft
       .find("volume", "host", `${hostname}/${name}`)
-      .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(previous, copy));
+      .find((copy) => !hasLeft(copy) && hasJoinedAs(copy) && copy.storeId !== undefined && isSameCopy(previous, copy));
     if (current === undefined) continue;
     for (const task of findMountingTasks(draft, previous)) {
       const message = "the node rejoined the swarm with a new ID";
@@ -157,6 +159,7 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     draft.drop("volume", previous.id);
     draft.put("volume", {
       ...withLatestDecision(current, previous),
+      meta: { ...current.meta, createdAt: previous.meta.createdAt },
       formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
     });
   }

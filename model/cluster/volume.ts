@@ -118,6 +118,8 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
   readonly meta: Meta;
   /** True if the cluster state was restored from a backup, and the node has not reported since then. */
   readonly isFromBackup?: boolean;
+  /** The node's hostname at the time of its first report. A node can change its hostname, but not this field. */
+  readonly firstHostname?: string;
 }
 
 /** Limits the number of reported volumes so that a node's first report fits in one Raft entry. */

@@ -26,8 +26,8 @@ const name: Field<string> = {
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
 };
 
-const mark = objectSchema<VolumeMark>(
-  { at: count, isSuperseded: flag, replacedBy: name, replaces: list(name, maxReplacedStores) },
+const mark = objectSchema<Omit<VolumeMark, "isUnverified">>(
+  { at: count, isSuperseded: flag, replacedBy: name, replaces: list(name, maxReplacedStores), signature: name },
   { defaults: { at: 0 } },
 );
 

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import type { Volume } from "../cluster/volume.ts";
+import type { View } from "../cluster/view.ts";
+import { mayHoldLocalData, type Volume } from "../cluster/volume.ts";
 import { isSame } from "../service/spec-equality.ts";
 
 /**
@@ -13,6 +14,10 @@ export interface VolumeMark {
   readonly isSuperseded?: boolean;
   readonly replacedBy?: string;
   readonly replaces?: readonly string[];
+  /** Proves that a manager made this decision. The leader checks and removes it when it receives a report. */
+  readonly signature?: string;
+  /** Set by the leader if the signature is not valid. Such a mark never affects another node's copy. */
+  readonly isUnverified?: boolean;
 }
 
 /** The query topic that stores a mark on a node. The request is a `MarkRequest`. */
@@ -27,9 +32,10 @@ export const maxReplacedStores = 8;
 
 /** Checks the content of a mark file. One invalid mark would make the leader reject the node's whole report. */
 export function isVolumeMark(value: unknown): value is VolumeMark {
-  const { at, isSuperseded = false, replacedBy = "", replaces = [] } = (value ?? {}) as Record<string, unknown>;
+  const fields = (value ?? {}) as Record<string, unknown>;
+  const { at, isSuperseded = false, replacedBy = "", replaces = [], signature = "" } = fields;
   const isList = Array.isArray(replaces) && replaces.length <= maxReplacedStores;
-  const hasNames = isList && [replacedBy, ...replaces].every((name) => typeof name === "string");
+  const hasNames = isList && [replacedBy, signature, ...replaces].every((name) => typeof name === "string");
   return typeof at === "number" && Number.isSafeInteger(at) && at > 0 && typeof isSuperseded === "boolean" && hasNames;
 }
 
@@ -45,18 +51,28 @@ export function getMissingMark(copy: Volume): VolumeMark | undefined {
   return isSame(mark, copy.mark) ? undefined : mark;
 }
 
-/** Returns the time for a decision about these copies. It is later than earlier decisions, even after a clock jump. */
-export function getDecisionTime(copies: readonly Volume[], now: Instant): Instant {
-  return copies.reduce((time, { decidedAt = 0 }) => Math.max(time, decidedAt + 1), now);
+/** Returns the time of the last decision about the copy. A decision from before the copy existed does not apply to it. */
+export function getLastDecisionTime({ decidedAt, meta }: Volume): Instant {
+  return decidedAt ?? meta.createdAt;
 }
 
-/** Records that the copy takes the place of the `replaced` copies, and of the copies that those copies had replaced. */
-export function recordReplacement(copy: Volume, replaced: readonly Volume[], decidedAt: Instant): Volume {
+/** Returns the time for a decision about these copies. It is later than earlier decisions, even after a clock jump. */
+export function getDecisionTime(copies: readonly Volume[], now: Instant): Instant {
+  return copies.reduce((time, copy) => Math.max(time, getLastDecisionTime(copy) + 1), now);
+}
+
+/**
+ * Records that the copy takes the place of the `replaced` copies, and of the copies that those copies had replaced.
+ * A store that has a current copy again, such as another replica's copy, is left out.
+ */
+export function recordReplacement(view: View, copy: Volume, replaced: readonly Volume[], decidedAt: Instant): Volume {
+  const isCurrent = (other: Volume): boolean => mayHoldLocalData(other) && !replaced.some(({ id }) => id === other.id);
+  const keptIds = [copy, ...[...view.volumesNamed(copy.name)].filter(isCurrent)].map(({ storeId }) => storeId);
   const storeIds = [
     ...replaced.map(({ storeId }) => storeId),
     ...[copy, ...replaced].flatMap(({ replaces }) => replaces),
   ];
-  const replaces = [...new Set(storeIds)].flatMap((id) => (id === undefined || id === copy.storeId ? [] : [id]));
+  const replaces = [...new Set(storeIds)].flatMap((id) => (id === undefined || keptIds.includes(id) ? [] : [id]));
   return {
     ...omit(copy, ["replaces"]),
     decidedAt,

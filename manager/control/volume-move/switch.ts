@@ -50,6 +50,7 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   for (const name of names) {
     const stored = draft.volume(volumeId(to, name));
     const copy = recordReplacement(
+      draft,
       { ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted"])), ...createCopy(draft, node, name, now) },
       replacedCopies.filter((replaced) => replaced.name === name),
       decidedAt,

@@ -14,7 +14,7 @@ test("places a service with a new volume when a connected node never reports its
   const shutdown = new AbortController();
   const client = { supports: () => true, sendQuery: () => new Promise<never>(() => undefined) };
   const collector = new VolumeCollector(
-    { queryClientOf: () => client, submit: async (command) => world.turn([command]) },
+    { view: () => world.state, queryClientOf: () => client, submit: async (command) => world.turn([command]) },
     { log: () => undefined, signal: shutdown.signal },
   );
   collector.onObservation(storeStatus(world, "w1", { storeId: "w1", hostname: "w1" }));

@@ -3,11 +3,14 @@ import type { NodeId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
 import type { NodeClient } from "../../api/backend.ts";
+import { verifyMarks } from "../volume-move/mark-signature.ts";
 
 interface CollectorPort {
+  view(): View;
   /** Returns the query client of the node's session. Each session has its own client object. */
   queryClientOf(node: NodeId): NodeClient | undefined;
   submit(command: Command, signal: AbortSignal): Promise<unknown>;
@@ -87,7 +90,8 @@ export class VolumeCollector {
       let delayMs = pollDelayMs;
       try {
         const { version, inventory } = parseInventoryReply(await client.sendQuery("volumes", known, signal));
-        await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
+        const verified = verifyMarks(this.#port.view(), inventory);
+        await this.#port.submit({ kind: "reportVolumes", nodeId, inventory: verified }, signal);
         known = version;
         this.#reportedStores.set(nodeId, inventory.storeId);
         this.#deadlines.get(nodeId)?.abort();

@@ -13,6 +13,7 @@ import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { parseRemovalOutcome } from "../../volume/move-replies.ts";
+import { signMark } from "./mark-signature.ts";
 import { acceptsMoves, isInterruption, longOperationMs, type MovePort, runOperation, withDeadline } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
 import { monitorStart } from "./start-monitor.ts";
@@ -169,7 +170,7 @@ export class MoveLoop {
     if (mark === undefined || getAvailability(view(), copy) !== "available") return never;
     if (client?.supports(volumeMarkTopic) !== true) return now + (client === undefined ? recheckMs : retryMs);
     return this.#startJob(`mark/${copy.id}/${mark.at}`, async () => {
-      const request: MarkRequest = { name: copy.name, mark };
+      const request: MarkRequest = { name: copy.name, mark: signMark(view(), copy, mark) };
       await withTimeout(retryMs, signal, (timeout) => client.sendQuery(volumeMarkTopic, request, timeout));
       await wait(recheckMs, signal); // Gives the report time to arrive before the mark is sent again.
     });

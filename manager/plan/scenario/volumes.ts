@@ -14,8 +14,11 @@ export function storeStatus(world: TestLeader, name: string, host: { storeId: st
   return { kind: "nodeStatus", nodeId, state: "ready", message: "", description };
 }
 
-/** The time of all reported marks. It is before the start of a scenario, so that the scenario's decisions are later. */
-const markTime = 1;
+/**
+ * The times of the reported marks. A node's mark on its own copy predates the scenario's decisions. A claim about
+ * another copy must be newer than that copy.
+ */
+const markTimes = { by: 1, of: 1_000_001 };
 
 /** Reports exactly these volumes for the node, for example `data`, `logs:empty` or `data:data:by=w2`. */
 export function volumeReport(world: TestLeader, name: string, args: readonly string[]): Command {
@@ -23,9 +26,12 @@ export function volumeReport(world: TestLeader, name: string, args: readonly str
   const volumes = args.map((arg) => {
     const [volume = "", content = "data", mark] = arg.split(":");
     const [relation, other = ""] = mark?.split("=") ?? [];
-    const decision = relation === "by" ? { isSuperseded: true, replacedBy: other } : { replaces: [other] };
+    const decision =
+      relation === "by"
+        ? { at: markTimes.by, isSuperseded: true, replacedBy: other }
+        : { at: markTimes.of, replaces: [other] };
     // The cast trusts the value in the scenario file.
-    return { name: volume, content: content as VolumeContent, ...(mark && { mark: { at: markTime, ...decision } }) };
+    return { name: volume, content: content as VolumeContent, ...(mark && { mark: decision }) };
   });
   const storeId = getVolumeStoreId(world.state.node(nodeId)) ?? name;
   return { kind: "reportVolumes", nodeId, inventory: { storeId, volumes } };
