@@ -93,6 +93,7 @@ function buildStatusListing(statuses: readonly BackupStatus[], now: number): Lis
 }
 
 function buildBackupListing(backups: readonly BackupSummary[], now: number): Listing {
+  const nodesColumn = backups.some(({ Hostnames }) => Hostnames !== undefined) ? "\t{{.Nodes}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -103,8 +104,9 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
       Image: "IMAGE",
       Repository: "REPOSITORY",
       Snapshots: "SNAPSHOTS",
+      Nodes: "ONLY ON",
     },
-    table: "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}",
+    table: `{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}${nodesColumn}`,
     rows: backups.map((backup) => ({
       ID: backup.ID,
       Name: formatRunTarget(backup),
@@ -113,6 +115,7 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
       Mode: backup.Mode ?? "",
       Image: backup.Image ?? "",
       Repository: backup.Repository,
+      Nodes: backup.Hostnames?.join(", ") ?? "",
       Snapshots: backup.Snapshots.map(
         ({ ID, Volume }) => `${Volume === undefined ? "" : `${Volume}=`}${ID.slice(0, 8)}`,
       ).join(", "),

@@ -27,6 +27,7 @@ const settingFlags = {
   "known-hosts": stringFlag("File in known_hosts format that contains the SFTP server's host key"),
   "cluster-schedule": stringFlag('Also back up the cluster state, on this cron schedule in UTC (such as "@daily")'),
   "cluster-keep": stringFlag('Retention policy for the cluster state (such as "7d/4w/6m") (default: keep all)'),
+  "allow-local": boolFlag("Accept that a directory target is on the nodes' own disks, and raise no alert for that"),
   "skip-check": boolFlag("Do not check that the target is reachable"),
 };
 
@@ -204,6 +205,7 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
     ...(Object.keys(credentials).length > 0 && { Credentials: credentials }),
     ...optionalField("ClusterSchedule", values["cluster-schedule"]),
     ...optionalField("ClusterKeep", values["cluster-keep"]),
+    ...optionalField("AllowLocal", values["allow-local"]),
     ...optionalField("SkipCheck", values["skip-check"]),
   };
 }

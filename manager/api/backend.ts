@@ -3,7 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { LogPosition } from "../../base/log-position.ts";
 import type { TargetSettings } from "../../model/backup/command.ts";
-import type { Snapshot } from "../../model/backup/job.ts";
+import type { Snapshot, SnapshotQuery } from "../../model/backup/job.ts";
 import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -423,5 +423,6 @@ export interface SnapshotRequest {
   readonly target: string | TargetSettings;
   readonly path: string;
   readonly tags: readonly string[];
+  readonly files?: SnapshotQuery["files"];
   readonly nodeId: NodeId;
 }

@@ -63,13 +63,7 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
     ...(input.isScheduled === true && { isScheduled: true }),
   };
   const selectedVolumes = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
-  const inspects: MountInspection = {
-    ...(running && { taskId: running.id }),
-    volumes: selectedVolumes.map(({ name, path }) => ({ name, path })),
-    bindMounts: (service.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
-      .filter(({ Type, ReadOnly }) => Type === "bind" && ReadOnly !== true)
-      .map(({ Source = "", Target = "" }) => ({ source: Source, target: Target })),
-  };
+  const inspects = planInspection(view, input, nodeId, selectedVolumes);
   if (command !== undefined) {
     if (running === undefined)
       return { obstacle: "no task is running, so the dump command cannot run: start the service, or scale it up" };
@@ -98,6 +92,23 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   const taskIds = findWriters(view, input, volumes).map(({ id }) => id);
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
+}
+
+/** Returns what the node needs in order to find the replica's data outside the volumes. */
+export function planInspection(
+  view: View,
+  replica: Replica,
+  nodeId: NodeId,
+  volumes: MountInspection["volumes"],
+): MountInspection {
+  const running = listTasks(view, replica).find((task) => isLive(task) && isRunning(task) && task.nodeId === nodeId);
+  return {
+    ...(running && { taskId: running.id }),
+    volumes: volumes.map(({ name, path }) => ({ name, path })),
+    bindMounts: (replica.service.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
+      .filter(({ Type, ReadOnly }) => Type === "bind" && ReadOnly !== true)
+      .map(({ Source = "", Target = "" }) => ({ source: Source, target: Target })),
+  };
 }
 
 /**

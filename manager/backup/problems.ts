@@ -49,11 +49,10 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
 
 export function findClusterBackupProblems(view: View, target: BackupTarget, now: Instant): readonly Problem[] {
   const { id, clusterState } = target;
-  if (clusterState === undefined) return [];
   const subject: ProblemSubject = {
     about: { kind: "swarm", id: "", name: "backups" },
     name: `the cluster state to ${id}`,
-    policy: { schedule: { expression: clusterState.schedule, timezone: "UTC" } },
+    policy: clusterState === undefined ? {} : { schedule: { expression: clusterState.schedule, timezone: "UTC" } },
     selector: `--cluster --target ${id}`,
     labels: {},
   };
@@ -73,12 +72,14 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
   const slots = Object.entries(row?.slots ?? {});
   // Suspended schedules are reported as a separate problem.
   const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
+  const allowsLocal = view.backupTarget(row?.target ?? "")?.allowsLocal === true;
   return slots.flatMap(([slot, status]) => {
     const slotSubject = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
     const id = `${row?.id}/${slot}`;
     return [
       ...checkFailures(id, status, slotSubject),
       ...checkFindings(id, status, slotSubject),
+      ...(allowsLocal ? [] : checkLocation(id, status, slotSubject)),
       ...(isSuspended ? [] : checkAge(id, status, slotSubject, now)),
     ];
   });
@@ -132,6 +133,13 @@ function checkFindings(id: string, status: SlotStatus, { about, name, selector, 
     },
   ];
   return problems.filter((problem) => problem !== false);
+}
+
+function checkLocation(id: string, status: SlotStatus, { about, name }: ProblemSubject): Problem[] {
+  const { localWarning: cause, since } = status;
+  if (cause === undefined) return [];
+  const [title, command] = [`The backups of ${name} are on the node's own disk`, "skein backup target ls"];
+  return [{ id: `backup-local/${id}`, level: "warning", about, title, cause, since, command }];
 }
 
 function checkAge(id: string, status: SlotStatus, subject: ProblemSubject, now: Instant): Problem[] {

@@ -8,6 +8,7 @@ import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/vol
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
+import { describeOutsideData, isCertain, omitIgnoredData } from "../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isLive } from "../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
@@ -70,6 +71,8 @@ export function planRestoreJob(
   const checkCommand = kind === "verify" ? policy?.verifyCommand : undefined;
   const effect = kind === "restore" ? "keeps its current data" : "starts empty";
   const unusedParts = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
+  const lastFindings = view.backupSchedule(service.id)?.slots[input.slot]?.outsideData ?? [];
+  const outsideData = omitIgnoredData(lastFindings, service.spec).filter(isCertain);
   return {
     job: {
       kind: "restore",
@@ -79,6 +82,11 @@ export function planRestoreJob(
       ...(checkCommand !== undefined && { checkCommand }),
     },
     warnings: [
+      ...(outsideData.length > 0
+        ? [
+            `the last backup found data in ${describeOutsideData(outsideData)}, which is not restored${dump ? ", even if the dump contains it: mount a named volume there first" : ""}`,
+          ]
+        : []),
       ...(dumpSources === undefined
         ? [
             `the backup contains only a dump, so each of the volumes ${volumes.map(({ name }) => name).join(", ")} starts empty unless the restore command fills it`,

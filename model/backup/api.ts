@@ -12,7 +12,8 @@ export type BackupCondition =
   | "incomplete"
   | "wrong-repository"
   | "delayed"
-  | "prune-failed";
+  | "prune-failed"
+  | "local";
 export type RunState = "queued" | "running" | "complete" | "failed";
 
 /**
@@ -37,6 +38,8 @@ export interface TargetRequest {
    * repository again.
    */
   readonly CreateRepository?: string;
+  /** For a directory target: accepts that the backups are on the nodes' own disks. */
+  readonly AllowLocal?: boolean;
   /** Stores the target without checking that a node can read it. */
   readonly SkipCheck?: boolean;
 }
@@ -48,6 +51,7 @@ export interface TargetSummary {
   readonly URL: string;
   readonly ClusterSchedule?: string;
   readonly ClusterKeep?: string;
+  readonly AllowLocal?: boolean;
   readonly Services: readonly string[];
   readonly CreatedAt: string;
 }
@@ -88,6 +92,8 @@ export interface BackupSummary {
   readonly Target: string;
   /** The restic repository. */
   readonly Repository: string;
+  /** Set if only some nodes have the backup in their directory. */
+  readonly Hostnames?: readonly string[];
   readonly CreatedAt: string;
   readonly Mode?: BackupMode;
   readonly Image?: string;

@@ -1,10 +1,16 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { StorageByNode } from "./directory.ts";
 import type { JobReport, Snapshot } from "./job.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 import type { BackupTarget } from "./target.ts";
 
 export type BackupCommand =
-  | { readonly kind: "addBackupTarget"; readonly id: string; readonly target: TargetSettings }
+  | {
+      readonly kind: "addBackupTarget";
+      readonly id: string;
+      readonly target: TargetSettings;
+      readonly nodes?: StorageByNode;
+    }
   /** Fails if the backup target has changed since the client read `version`. */
   | {
       readonly kind: "updateBackupTarget";
@@ -12,6 +18,8 @@ export type BackupCommand =
       readonly version: number;
       /** See `TargetRequest.CreateRepository`. */
       readonly createRepository?: string;
+      /** What the nodes have found at the new URL. */
+      readonly nodes?: StorageByNode;
       readonly target: TargetSettings;
     }
   | { readonly kind: "removeBackupTarget"; readonly id: string }
@@ -48,7 +56,7 @@ export type BackupCommand =
       readonly result: { readonly snapshots: readonly Snapshot[] } | { readonly error: string };
     };
 
-export type TargetSettings = Omit<BackupTarget, "id" | "meta" | "repositories" | "creatableRepositories">;
+export type TargetSettings = Omit<BackupTarget, "id" | "meta" | "repositories" | "creatableRepositories" | "nodes">;
 
 interface RestoreRequest {
   readonly target: string;
@@ -58,4 +66,6 @@ interface RestoreRequest {
   readonly slot: number;
   /** The node to which the data is restored. */
   readonly nodeId: NodeId;
+  /** The leader only authorizes the request. */
+  readonly isDryRun?: true;
 }

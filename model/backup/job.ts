@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { OutsideData } from "../service/outside-data.ts";
 import type { TaskItem } from "../task/assignment.ts";
+import type { DirectoryInfo, RepositoryFile } from "./directory.ts";
 import type { RepositoryAccess } from "./target.ts";
 
 /*
@@ -57,6 +58,10 @@ export interface RepositoryExpectation {
   readonly exists?: true;
   /** The paths of other repositories in the target. The node creates the repository only if it finds one of them. */
   readonly siblings?: readonly string[];
+  /** The IDs of the directories that contain the repository. In these directories, the job does not create it. */
+  readonly directoryIds?: readonly string[];
+  /** If set, the node creates the repository only if a file system is mounted here. */
+  readonly mountPoint?: string;
   readonly lastBackup?: LastBackup;
 }
 
@@ -144,9 +149,11 @@ export interface RestoreJob {
   readonly dump?: {
     readonly snapshot: Snapshot;
     readonly command?: string;
-    /** The volumes that the command loads the dump into. The job fails if it leaves one of them without files. */
+    /** The volumes that the command loads the dump into. The job fails if it writes no file to one of them. */
     readonly volumes?: readonly string[];
   };
+  /** If set, the node reports the `outsideData` of the service's own container. */
+  readonly inspects?: MountInspection;
   /** Set if an `install` job follows. The node then checks that it can install the data, before the task is stopped. */
   readonly precedesInstall?: true;
   /**
@@ -169,8 +176,9 @@ export interface StagedVolume {
 /**
  * Replaces the data of each volume with the restored data. The current data, if any, is moved to a new volume called
  * `previousName`. The staged data is then moved to the volume `name`, which is created if necessary. The leader keeps
- * the service stopped until the job has ended. If the job fails, the node reports the failure only after all volumes
- * contain their original data again.
+ * the service stopped until the job has ended or timed out. If the job fails, the node reports the failure only after
+ * all volumes contain their original data again. After a timeout, the node finishes a replacement that it has begun,
+ * and lets nothing else use the volumes until then.
  */
 export interface InstallJob {
   readonly kind: "install";
@@ -227,6 +235,8 @@ export interface JobReport {
   readonly outsideData?: readonly OutsideData[];
   /** Set if the backup was stored, but the repository may be the wrong one. */
   readonly repositoryWarning?: string;
+  /** Describes the directory target in which the backup was stored. */
+  readonly directory?: DirectoryInfo;
   /** Confirms that a verification did not read the node's cache. Older nodes do not set this field. */
   readonly isUncached?: boolean;
 }
@@ -238,6 +248,8 @@ export interface SnapshotQuery {
   readonly repository: RepositoryAccess;
   /** Only snapshots that have all of these tags are listed. */
   readonly tags: readonly string[];
+  /** If set, these files from another node's directory are read instead of the target. */
+  readonly files?: readonly RepositoryFile[];
 }
 
 /**

@@ -15,7 +15,7 @@ import { clusterRepositoryPath, getRepositoryPath } from "./target.ts";
 export interface BackupRun
   extends Pick<
     JobReport,
-    "bytes" | "totalBytes" | "addedBytes" | "previousVolumes" | "outsideData" | "repositoryWarning"
+    "bytes" | "totalBytes" | "addedBytes" | "previousVolumes" | "outsideData" | "repositoryWarning" | "directory"
   > {
   readonly id: string;
   readonly meta: Meta;
@@ -62,6 +62,8 @@ export interface BackupRun
   readonly downtimeMs?: number;
   readonly endedAt?: Instant;
   readonly error?: string;
+  /** See `SlotStatus.localWarning`. */
+  readonly localWarning?: string;
   readonly warnings?: readonly string[];
 }
 
@@ -106,6 +108,8 @@ export interface BackupSchedule {
 
 /** `outsideData` and `repositoryWarning` describe the last successful backup. */
 export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryWarning"> {
+  /** Set if the last successful backup is on a disk of the node that made it. */
+  readonly localWarning?: string;
   /** Set while a run has been waiting for too long. */
   readonly delay?: { readonly runId: string; readonly at: Instant; readonly reason: string };
   /**
@@ -117,7 +121,7 @@ export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryW
   readonly lastVerifiedAt?: Instant;
   /**
    * Set if the replica's backups were failing when an admin allowed a new repository. Another replica's backup must not
-   * use up that permission, because each node may have its own directory. The replica's next good backup clears it.
+   * use up that permission, because the repository may be lost on several nodes. The replica's next good backup clears it.
    */
   readonly mayCreateRepository?: true;
   /** The latest failure of each kind of run. A failure is cleared when a later run of the same kind succeeds. */

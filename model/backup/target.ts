@@ -1,5 +1,6 @@
 import { omit } from "../../base/collections.ts";
 import type { Meta } from "../cluster/meta.ts";
+import type { StorageByNode } from "./directory.ts";
 
 /** A storage location for backups. It contains one restic repository for each stack, and one for the cluster state. */
 export interface BackupTarget {
@@ -24,6 +25,10 @@ export interface BackupTarget {
   readonly repositories?: readonly string[];
   /** The paths of the repositories that an admin has allowed the next backup to create. */
   readonly creatableRepositories?: readonly string[];
+  /** For a directory target: what each node has found and stored there. Read this field through `getStorageByNode`. */
+  readonly nodes?: StorageByNode;
+  /** Set if an admin has accepted that the backups are on the nodes' own disks. */
+  readonly allowsLocal?: true;
 }
 
 export interface ClusterStatePolicy {
@@ -77,5 +82,6 @@ export function getRepositoryPath(service: string, stack: string | undefined): s
 
 export function withoutCredentials(target: BackupTarget): BackupTarget {
   // The repository paths contain the names of all stacks.
-  return { ...omit(target, ["repositories", "creatableRepositories"]), credentials: {}, key: "" };
+  const nodes = Object.fromEntries(Object.keys(target.nodes ?? {}).map((id) => [id, { repositories: [] }]));
+  return { ...omit(target, ["repositories", "creatableRepositories"]), nodes, credentials: {}, key: "" };
 }

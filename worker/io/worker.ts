@@ -250,6 +250,7 @@ class WorkerImpl implements Worker {
       engine,
       channels: this.#channels,
       pullImage: (task, until) => this.#actions.images.ensure(task, until),
+      isRestoringVolume: (volume) => this.backups.isRestoringVolume(volume),
     });
     this.#channels.register(this.#volumeMoves.channelHandlers);
     this.#imageCleaner = new ImageCleaner({

@@ -1,24 +1,26 @@
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { BackupSummary } from "../../../model/backup/api.ts";
+import type { RepositoryFile } from "../../../model/backup/directory.ts";
 import { completeTag, type Snapshot } from "../../../model/backup/job.ts";
-import { backupLabel, isSafeRepositoryName } from "../../../model/backup/policy.ts";
+import { isSafeRepositoryName } from "../../../model/backup/policy.ts";
 import { type BackupRun, getRunSubject } from "../../../model/backup/run.ts";
 import { findBackups, getFilterTags, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import { type BackupTarget, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { findLastNode, listVolumes } from "../../backup/replica.ts";
+import { findLastNode, getNodeName, listVolumes } from "../../backup/replica.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { ManagerBackend } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { listVisibleServices } from "../rows.ts";
-import { findManagerNode, readRepository, supportsBackups } from "./repositories.ts";
+import { type RepositoryContent, readDirectories } from "./directories.ts";
+import { findManagerNode, readRepository } from "./repositories.ts";
 
 /* Finds backups in the repositories of a target, including the backups of services that were renamed or removed. */
 
-export interface BackupListing {
+export interface BackupListing extends Pick<RepositoryContent, "idsByNode"> {
   readonly target: BackupTarget;
   readonly repository: string;
   /** Newest first. */
@@ -45,9 +47,8 @@ export async function listClusterBackups(
   signal: AbortSignal,
 ): Promise<BackupListing> {
   const { repository } = getRunSubject(target.id, undefined);
-  const query = { target: target.id, path: repository, tags: [], nodeId: findManagerNode(manager) };
-  const backups = findBackups(await readRepository(manager, query, signal), undefined);
-  return { target, repository, backups, removedServices: [] };
+  const { snapshots, idsByNode } = await readSnapshots(manager, { target, repository }, { signal });
+  return { target, repository, backups: findBackups(snapshots, undefined), removedServices: [], idsByNode };
 }
 
 /**
@@ -63,7 +64,7 @@ export async function listServiceBackups(
   const name = service.spec.Name;
   if (from !== undefined && from !== name) return await listBackupsByName(manager, { ...query, from }, requester);
   const { repository } = getRunSubject(target.id, service);
-  const snapshots = await readSnapshots(manager, { ...query, repository, name }, requester);
+  const { snapshots, idsByNode } = await readSnapshots(manager, { ...query, repository, name }, requester);
   const view = manager.view();
   const removedServices = listServiceNames(snapshots).filter((other) => !hasService(view, other));
   const volumes = listVolumeNames(view, service);
@@ -71,7 +72,7 @@ export async function listServiceBackups(
     .flatMap((other) => findBackups(snapshots, other))
     .filter(({ parts }) => parts.some(({ volume }) => volume !== undefined && volumes.includes(volume)));
   const backups = [...findBackups(snapshots, name), ...inherited].sort((left, right) => right.time - left.time);
-  return { target, repository, backups, removedServices };
+  return { target, repository, backups, removedServices, idsByNode };
 }
 
 /**
@@ -85,8 +86,9 @@ export async function listBackupsByName(
 ): Promise<BackupListing> {
   const { target, from: name } = query;
   for (const repository of listPossibleRepositories(manager.view(), query, requester.caller.stacks)) {
-    const backups = findBackups(await readSnapshots(manager, { ...query, repository, name }, requester), name);
-    if (backups.length > 0) return { target, repository, backups, removedServices: [] };
+    const { snapshots, idsByNode } = await readSnapshots(manager, { ...query, repository, name }, requester);
+    const backups = findBackups(snapshots, name);
+    if (backups.length > 0) return { target, repository, backups, removedServices: [], idsByNode };
   }
   throw new SkeinError("NOT_FOUND", { kind: "backups of service", name: `${name} in target ${target.id}` });
 }
@@ -102,7 +104,14 @@ export function hasService(view: View, name: string): boolean {
   return listVisibleServices(view).some(({ spec }) => spec.Name === name);
 }
 
-export function toBackupSummary(backup: StoredBackup, { target, repository }: BackupListing): BackupSummary {
+/** Returns the nodes that have the backup in their directory. */
+export function listHolders({ parts }: StoredBackup, { idsByNode }: BackupListing): readonly NodeId[] {
+  return [...idsByNode].flatMap(([nodeId, ids]) => (parts.every(({ snapshot }) => ids.has(snapshot.id)) ? nodeId : []));
+}
+
+export function toBackupSummary(view: View, backup: StoredBackup, listing: BackupListing): BackupSummary {
+  const { target, repository, idsByNode } = listing;
+  const hostnames = listHolders(backup, listing).map((nodeId) => getNodeName(view, nodeId));
   const { id, service, slot, time, mode, image, parts } = backup;
   return {
     ID: id,
@@ -110,6 +119,7 @@ export function toBackupSummary(backup: StoredBackup, { target, repository }: Ba
     Slot: slot,
     Target: target.id,
     Repository: `${target.url}/${repository}`,
+    ...(hostnames.length > 0 && hostnames.length < idsByNode.size && { Hostnames: hostnames.sort() }),
     CreatedAt: new Date(time).toISOString(),
     ...(mode && { Mode: mode }),
     ...(image !== undefined && { Image: image }),
@@ -160,18 +170,18 @@ function listVolumeNames(view: View, row: Service): readonly string[] {
 
 interface RepositoryQuery extends BackupQuery {
   readonly repository: string;
-  readonly name: string;
+  /** Absent for the cluster state. */
+  readonly name?: string;
 }
 
-/**
- * Reads the repository on a manager, so that a request to list backups sends no credentials to a worker. The exception
- * is a directory target whose backups the manager cannot see, because the directory is local to each node. Such a target
- * has no credentials, and the worker receives only the password of this repository.
- */
-async function readSnapshots(manager: ManagerBackend, query: RepositoryQuery, { caller, signal }: Requester) {
-  const { target, repository: path, name } = query;
-  const read = async (nodeId: NodeId) => {
-    const request = { target: target.id, path, nodeId };
+/** Only managers run restic for a listing, so that a request to list backups sends no credentials to a worker. */
+async function readSnapshots(
+  manager: ManagerBackend,
+  { target, service, repository: path, name, nodeId: destination }: RepositoryQuery,
+  { signal }: Pick<Requester, "signal">,
+): Promise<RepositoryContent> {
+  const list = async (nodeId: NodeId, files?: readonly RepositoryFile[]) => {
+    const request = { target: target.id, path, nodeId, ...(files && { files }) };
     try {
       return await readRepository(manager, { ...request, tags: [completeTag] }, signal);
     } catch (error) {
@@ -180,27 +190,12 @@ async function readSnapshots(manager: ManagerBackend, query: RepositoryQuery, { 
       return await readRepository(manager, { ...request, tags: getFilterTags(name) }, signal);
     }
   };
+  if (getTargetKind(target.url) !== "directory")
+    return { snapshots: await list(findManagerNode(manager)), idsByNode: new Map() };
   const view = manager.view();
-  const lastRun = listBackupRuns(view).find(
-    (run) => run.target === target.id && run.repository === path && run.service?.name === name,
-  );
-  // A viewer can reach only the node that has already received the password for a backup.
-  const localNodeId = (caller.role === "view" ? undefined : findOwnNode(view, query)) ?? lastRun?.nodeId;
-  if (getTargetKind(target.url) !== "directory" || localNodeId === undefined || !supportsBackups(manager, localNodeId))
-    return await read(findManagerNode(manager));
-  if (manager.managerStates().has(localNodeId)) return await read(localNodeId);
-  try {
-    const snapshots = await read(findManagerNode(manager));
-    if (findBackups(snapshots, name).some(({ id }) => lastRun === undefined || id === lastRun.id)) return snapshots;
-  } catch (error) {
-    if (signal.aborted) throw error; // Otherwise continue, because the directory need not exist on the manager.
-  }
-  return await read(localNodeId);
-}
-
-/** Returns the node that restores the backup, or the node on which the service's backups write to the repository. */
-function findOwnNode(view: View, { target, service, repository, nodeId }: RepositoryQuery): NodeId | undefined {
-  if (service === undefined || getRunSubject(target.id, service).repository !== repository) return undefined;
-  if (nodeId !== undefined || service.spec.Labels[backupLabel.to] !== target.id) return nodeId;
-  return findLastNode(view, { service: getServingService(service), slot: listSlots(view, service)[0] ?? 1 });
+  const replicas = service
+    ? listSlots(view, service).map((slot) => ({ service: getServingService(service), slot }))
+    : [];
+  const nodeIds = [destination, ...replicas.map((replica) => findLastNode(view, replica))].flatMap((id) => id ?? []);
+  return await readDirectories(manager, { target, path, nodeIds, list, signal });
 }

@@ -21,5 +21,5 @@ async function prune(subject: "service" | "cluster", manager: ManagerBackend, ca
       : { kind: "pruneClusterBackups", id: key, includesRecent },
     call.signal,
   );
-  return json(200, { Runs: id === undefined ? [] : [id], Warnings: warnings } satisfies RunResponse);
+  return json(200, { Runs: id?.split(",") ?? [], Warnings: warnings } satisfies RunResponse);
 }

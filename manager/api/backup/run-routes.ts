@@ -11,7 +11,7 @@ import { parseRunRequest } from "../../../model/parse/backup/messages.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
-import { getNodeName, type Replica } from "../../backup/replica.ts";
+import { findLastNode, getNodeName, type Replica } from "../../backup/replica.ts";
 import {
   checkDestination,
   describeAmbiguousDump,
@@ -29,7 +29,14 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts
 import { findByIdOrName } from "../find.ts";
 import { readJson } from "../http/body.ts";
 import { findNode, findService } from "../rows.ts";
-import { type BackupListing, hasService, listBackupRuns, listServiceBackups, toBackupSummary } from "./find-backups.ts";
+import {
+  type BackupListing,
+  hasService,
+  listBackupRuns,
+  listHolders,
+  listServiceBackups,
+  toBackupSummary,
+} from "./find-backups.ts";
 import { selectTarget, submitWithTimeout, supportsBackups } from "./repositories.ts";
 
 /**
@@ -71,6 +78,8 @@ async function verifyBackups(manager: ManagerBackend, call: Call): Promise<ApiRe
   const listing = await listServiceBackups(manager, { target, service, from: request.From }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backups = [...new Set(slots.map((slot) => selectBackup(view, listing, { service, slot }, { request, now })))];
+  for (const backup of backups)
+    requireReadableBackup(view, listing, { backup, nodeId: findLastNode(view, { service, slot: backup.slot }) });
   const { repository } = listing;
   const command = { kind: "verifyBackup", id: service.id, target: target.id, backups, repository } as const;
   const result = await submitWithTimeout(manager, command, call.signal);
@@ -91,29 +100,33 @@ async function restore(kind: "restore" | "recover", manager: ManagerBackend, cal
   const listing = await listServiceBackups(manager, { target, service, from: request.From, nodeId }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backup = selectBackup(view, listing, replica, { request, now });
+  const { repository } = listing;
+  const { slot } = replica;
+  const command = {
+    kind: `${kind}Service`,
+    id: service.id,
+    target: target.id,
+    backup,
+    repository,
+    slot,
+    nodeId,
+  } as const;
+  // Only the leader's transaction can authorize the restore. A caller without permission must not see a plan.
+  if (request.DryRun === true && call.caller.role !== "admin")
+    await submitWithTimeout(manager, { ...command, isDryRun: true }, call.signal);
+  requireReadableBackup(view, listing, { backup, nodeId, isRecovery: kind === "recover" });
   const input = { ...replica, kind, backup, nodeId };
   const { job, warnings } = planRestoreJob(view, input, "");
   const abandonedCopies = checkDestination(view, input, job);
   const Plan: RunResponse["Plan"] = {
-    Backup: toBackupSummary(backup, listing),
+    Backup: toBackupSummary(view, backup, listing),
     AgeSeconds: Math.max(0, Math.round((now - backup.time) / 1_000)),
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
     Volumes: job.volumes.map(({ name }) => name),
     Abandons: [...new Set(abandonedCopies.map(({ hostname }) => hostname))],
   };
-  const command = {
-    id: service.id,
-    target: target.id,
-    backup,
-    repository: listing.repository,
-    slot: replica.slot,
-    nodeId,
-  };
-  const result =
-    request.DryRun === true
-      ? { warnings }
-      : await submitWithTimeout(manager, { ...command, kind: `${kind}Service` }, call.signal);
+  const result = request.DryRun === true ? { warnings } : await submitWithTimeout(manager, command, call.signal);
   const Warnings = [
     ...result.warnings,
     ...describeRisks(manager, replica, backup),
@@ -175,6 +188,23 @@ function selectBackup(
   if (backup === undefined && from === Name && names.length > 0)
     throw createPreconditionError(`service ${Name} has no backup ${key}: ${hint}`);
   return findByIdOrName(key, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
+}
+
+/** Throws if the backup is only in the directories of other nodes than the node that must read it. */
+function requireReadableBackup(
+  view: View,
+  listing: BackupListing,
+  read: { readonly backup: StoredBackup; readonly nodeId: NodeId | undefined; readonly isRecovery?: boolean },
+): void {
+  const { backup, nodeId, isRecovery = false } = read;
+  const holders = listHolders(backup, listing);
+  if (nodeId === undefined || !listing.idsByNode.has(nodeId) || holders.includes(nodeId) || holders[0] === undefined)
+    return;
+  const [name, holder] = [getNodeName(view, nodeId), getNodeName(view, holders[0])];
+  const move = isRecovery ? `pass "--node ${holder}"` : `move the replica to ${holder} with "skein service move"`;
+  throw createPreconditionError(
+    `backup ${backup.id} is in ${listing.target.url} on node ${holder}, but not on node ${name}: mount the storage on ${name}; if each node has its own directory, select another backup with --backup, or ${move}`,
+  );
 }
 
 /** Returns a message if the listing lacks the last successful backup, for example because a share is not mounted. */

@@ -66,14 +66,14 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const clusterStatuses = [...view.backupTargets()].flatMap((target) => {
     // The schedule is undefined for a caller that is limited to certain stacks, because such a caller may not see it.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
-    if (target.clusterState === undefined || schedule === undefined) return [];
+    if (schedule === undefined) return [];
     return buildResponse<BackupStatus>({
       Service: undefined,
       Stack: undefined,
       Target: target.id,
       Mode: undefined,
-      Schedule: target.clusterState.schedule,
-      Keep: target.clusterState.keep,
+      Schedule: target.clusterState?.schedule,
+      Keep: target.clusterState?.keep,
       Volumes: undefined,
       ...describeSchedule(view, schedule, findClusterBackupProblems(view, target, now)),
     });
@@ -91,6 +91,7 @@ const conditions: readonly (readonly [string, BackupCondition])[] = [
   ["backup-repository/", "wrong-repository"],
   ["backup-delayed/", "delayed"],
   ["prune-failed/", "prune-failed"],
+  ["backup-local/", "local"],
 ];
 
 function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
@@ -152,7 +153,7 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   return json(
     200,
-    listing.backups.map((backup) => toBackupSummary(backup, listing)),
+    listing.backups.map((backup) => toBackupSummary(view, backup, listing)),
   );
 }
 

@@ -1,14 +1,19 @@
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
 import type { TargetSummary } from "../../../model/backup/api.ts";
 import type { TargetSettings } from "../../../model/backup/command.ts";
+import type { DirectoryInfo, StorageByNode } from "../../../model/backup/directory.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
 import { clusterRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/parse/backup/messages.ts";
-import { allRepositories, listKnownRepositories } from "../../backup/known-repositories.ts";
+import { allRepositories, isLocalDirectory, listKnownRepositories } from "../../backup/known-repositories.ts";
+import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { listVisibleServices } from "../rows.ts";
+import { inspectDirectories } from "./directories.ts";
 import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
 
 const path = "/skein/v1/backups/targets";
@@ -27,12 +32,13 @@ async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
   const view = rows.view();
   const servicesByTarget = Map.groupBy(listVisibleServices(view), ({ spec }) => spec.Labels[backupLabel.to]);
   const targets = [...view.backupTargets()].map(
-    ({ id, url, clusterState, meta }): TargetSummary => ({
+    ({ id, url, clusterState, allowsLocal, meta }): TargetSummary => ({
       Name: id,
       Kind: getTargetKind(url),
       URL: url,
       ...(clusterState && { ClusterSchedule: clusterState.schedule }),
       ...(clusterState?.keep !== undefined && { ClusterKeep: clusterState.keep }),
+      ...(allowsLocal && { AllowLocal: true }),
       Services: (servicesByTarget.get(id) ?? []).map(({ spec }) => spec.Name).sort(),
       CreatedAt: new Date(meta.createdAt).toISOString(),
     }),
@@ -51,8 +57,9 @@ async function addTarget(manager: ManagerBackend, call: Call): Promise<ApiRespon
   await (await import("./archive.ts")).getRecipient(target.key);
   const isNew = manager.view().backupTarget(id) === undefined;
   if (isNew && request.SkipCheck !== true) await checkTarget(manager, target, call.signal);
-  const { warnings } = await submitWithTimeout(manager, { kind: "addBackupTarget", id, target }, call.signal);
-  return json(200, { Warnings: [...warnings, ...getWarnings(manager, target)] });
+  const nodes = isNew ? await inspectDirectories(manager, target.url, call.signal) : {};
+  const { warnings } = await submitWithTimeout(manager, { kind: "addBackupTarget", id, target, nodes }, call.signal);
+  return json(200, { Warnings: [...warnings, ...getWarnings(manager.view(), target, nodes)] });
 }
 
 async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
@@ -65,8 +72,10 @@ async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
   if (createRepository !== undefined && request.SkipCheck !== true)
     await requireLostRepository(manager, { ...target, id: before.id }, createRepository, call.signal);
   const update = { id: before.id, version: before.meta.version, target, ...(createRepository && { createRepository }) };
-  const command = { kind: "updateBackupTarget", ...update } as const;
-  return json(200, { Warnings: (await submitWithTimeout(manager, command, call.signal)).warnings });
+  const nodes = target.url === before.url ? undefined : await inspectDirectories(manager, target.url, call.signal);
+  const command = { kind: "updateBackupTarget", ...update, ...(nodes && { nodes }) } as const;
+  const { warnings } = await submitWithTimeout(manager, command, call.signal);
+  return json(200, { Warnings: [...warnings, ...(nodes ? getWarnings(manager.view(), target, nodes) : [])] });
 }
 
 async function removeTarget(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
@@ -115,9 +124,20 @@ async function requireLostRepository(
   }
 }
 
-function getWarnings(manager: ManagerBackend, { url }: TargetSettings): readonly string[] {
-  if (getTargetKind(url) !== "directory" || [...manager.view().nodes()].length === 1) return [];
+function getWarnings(view: View, { url, allowsLocal }: TargetSettings, nodes: StorageByNode): readonly string[] {
+  if (getTargetKind(url) !== "directory") return [];
+  const list = (matches: (id: NodeId, directory: DirectoryInfo | undefined) => boolean): string => {
+    const names = [...view.nodes()]
+      .filter(({ id }) => matches(id, nodes[id]?.directory))
+      .map(({ id }) => getNodeName(view, id));
+    return `${names.sort().slice(0, 10).join(", ")}${names.length > 10 ? ", …" : ""}`;
+  };
+  const local = list((id, directory) => directory !== undefined && isLocalDirectory(nodes, id, directory));
+  const unchecked = list((_, directory) => directory === undefined);
   return [
-    `each node writes to its local directory ${url}: mount shared storage there, or the backups will be lost if the node fails`,
-  ];
+    local !== "" &&
+      allowsLocal !== true &&
+      `${url} is a local directory on ${local}: mount shared storage there, or the backups will be lost if the node fails; to accept that, use --allow-local`,
+    unchecked !== "" && `failed to check ${url} on ${unchecked}: make sure that shared storage is mounted there`,
+  ].filter((warning) => warning !== false);
 }

@@ -27,7 +27,8 @@ export function renderBackupMetrics(view: View): string {
   if (targets.length === 0) return "";
   const subjects = [
     ...listVisibleServices(view).map(({ id, spec }) => ({ id, name: spec.Name })),
-    ...targets.map(({ id }) => ({ id: getScheduleId(undefined, id), name: "" })),
+    // Without a schedule, the age of the last backup would trigger the usual Prometheus alert forever.
+    ...targets.flatMap(({ id, clusterState }) => (clusterState ? { id: getScheduleId(undefined, id), name: "" } : [])),
   ];
   const samples = subjects.flatMap(({ id, name }) => {
     const schedule = view.backupSchedule(id);

@@ -23,14 +23,14 @@ const listTimeoutMs = 60_000;
 /** Lists the snapshots in a repository by running restic on a node. Throws UNAVAILABLE. */
 export async function listSnapshots(
   manager: Pick<ManagerBackend, "view" | "queryClientOf">,
-  { target, path, tags, nodeId }: SnapshotRequest,
+  { target, path, tags, files, nodeId }: SnapshotRequest,
   signal: AbortSignal,
 ): Promise<readonly Snapshot[]> {
   const location = typeof target === "string" ? manager.view().backupTarget(target) : target;
   const client = manager.queryClientOf(nodeId);
   if (location === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the backup target was removed" });
   if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
-  const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags };
+  const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags, ...(files && { files }) };
   const reply = await withTimeout(listTimeoutMs, signal, (within) => client.sendQuery(backupListTopic, query, within));
   return parseSnapshotList(reply);
 }

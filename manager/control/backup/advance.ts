@@ -1,7 +1,12 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import { backupLabel, defaultRunTimeoutMs, getBackupPolicy } from "../../../model/backup/policy.ts";
+import {
+  backupLabel,
+  defaultMaxDowntimeMs,
+  defaultRunTimeoutMs,
+  getBackupPolicy,
+} from "../../../model/backup/policy.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { hasReplicaStopped, isNodeLost } from "../../backup/replica.ts";
@@ -95,15 +100,21 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
 
 /**
  * Supervises the step in which the node swaps the restored data into the volumes. Only the node can confirm that the
- * volumes are complete, so the task stays stopped until the node sends its report. This wait adds no downtime, because
- * the task cannot run on any other node.
+ * volumes are complete. The run can still end at its deadline, because the node itself lets no task, backup or move use
+ * a volume in the middle of a swap.
  */
 function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant {
   if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);
   if (run.kind === "recover" && isNodeLost(draft, run.nodeId))
     return end(draft, run, now, `node ${run.hostname} went down`);
+  // If the clock was set back, the wait starts again, so that the deadline is not too far in the future.
+  const since = Math.min(run.heldAt ?? now, now);
+  saveRunIfChanged(draft, { ...run, heldAt: since });
+  const timeoutMs = Math.max(getTimeoutMs(draft, run), defaultMaxDowntimeMs);
   const reason = `node ${run.hostname} has not finished replacing the volume data`;
-  return reportDelay(draft, run, { since: run.heldAt ?? now, reason }, now);
+  if (now < since + timeoutMs) return Math.min(since + timeoutMs, reportDelay(draft, run, { since, reason }, now));
+  const outcome = `the task starts only when its volumes contain all of the old data or all of the restored data, so check the data then; replaced data is kept in VOLUME.before-${run.id}`;
+  return end(draft, run, now, `${reason} within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout}): ${outcome}`);
 }
 
 function findFatalError(draft: Draft, run: BackupRun): string | undefined {

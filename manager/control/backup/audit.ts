@@ -21,13 +21,14 @@ export function describeTargetChanges(
   before: BackupTarget | undefined,
   command: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },
 ): readonly string[] {
-  const { url, credentials, clusterState } = command.target;
+  const { url, credentials, clusterState, allowsLocal } = command.target;
   const created = command.kind === "updateBackupTarget" ? command.createRepository : undefined;
   const schedule = clusterState === undefined ? "off" : `${clusterState.schedule}, keep ${clusterState.keep ?? "all"}`;
   return [
     ...(before?.url === url ? [] : [`url ${url}`]),
     ...(before === undefined || isSame(before.credentials, credentials) ? [] : ["credentials"]),
     ...(isSame(before?.clusterState, clusterState) ? [] : [`cluster state ${schedule}`]),
+    ...(before?.allowsLocal === allowsLocal ? [] : [`allow local ${allowsLocal === true}`]),
     ...(created === undefined ? [] : [`create repository ${created}`]),
   ];
 }

@@ -1,6 +1,15 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
+import {
+  describeMissingData,
+  describeOutsideData,
+  formatVolumeIgnoreLabel,
+  isCertain,
+  type OutsideData,
+  omitIgnoredData,
+} from "../../../model/service/outside-data.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { getStorageByNode, isLocalDirectory } from "../../backup/known-repositories.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findReplica, type StartedRun } from "./start-run.ts";
 
@@ -10,7 +19,7 @@ import { findReplica, type StartedRun } from "./start-run.ts";
  * policy remove a complete backup.
  */
 export function applyFindings(draft: Draft, run: StartedRun, report: JobReport): StartedRun {
-  const { outsideData = [], repositoryWarning, isUncached } = report;
+  const { outsideData = [], repositoryWarning, directory, isUncached } = report;
   const spec = findReplica(draft, run)?.service.spec ?? { Labels: {} };
   const missingData = omitIgnoredData(outsideData, spec);
   const dataWarning = missingData.length > 0 && describeMissingData(missingData, spec);
@@ -18,7 +27,14 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   const isRequired = run.job?.spec.kind === "volumes" && draft.backupSchedule(run.service?.id ?? "")?.requiresAllData;
   if (dataWarning !== false && isRequired === true && missingData.some(isCertain))
     throw new SkeinError("PRECONDITION", { reason: dataWarning });
+  if (run.kind === "restore") requireRestorableData(run, missingData, spec);
+  const target = draft.backupTarget(run.target);
+  const isLocal =
+    directory !== undefined && isLocalDirectory(getStorageByNode(draft, run.target), run.nodeId, directory);
+  const disk = directory?.mountPoint === undefined ? "the system or data disk" : "a local disk";
+  const localWarning = `${target?.url} is on ${disk} of node ${run.hostname}, so the backups are lost if that node fails: mount shared storage there, or use another target; an admin can accept the risk with "skein backup target update --allow-local ${run.target}"`;
   const warnings = [
+    isLocal && target?.allowsLocal !== true && localWarning,
     dataWarning,
     repositoryWarning ?? false,
     run.kind === "verify" &&
@@ -29,6 +45,22 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
     ...run,
     ...(outsideData.length > 0 && { outsideData }),
     ...(repositoryWarning !== undefined && { repositoryWarning }),
+    ...(directory !== undefined && { directory }),
+    ...(isLocal && { localWarning }),
     ...(warnings.length > 0 && { warnings: [...new Set([...(run.warnings ?? []), ...warnings])] }),
   };
+}
+
+/** Throws if an in-place restore would delete data outside the volumes, or may fail to replace the database there. */
+function requireRestorableData(run: StartedRun, data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): void {
+  const isDump = run.job?.spec.kind === "restore" && run.job.spec.dump !== undefined;
+  const endangered = data.filter(({ kind }) => isDump || kind === "anonymous-volume");
+  if (endangered.length === 0) return;
+  const risk = endangered.some(({ kind }) => kind === "anonymous-volume")
+    ? "the restore would delete"
+    : "the dump cannot replace";
+  const fix = `copy that data out of the container and then move it into a named volume; if the restore does not need that data, set the label ${formatVolumeIgnoreLabel(endangered, spec)}`;
+  throw new SkeinError("PRECONDITION", {
+    reason: `nothing was changed, because ${risk} the data in ${describeOutsideData(endangered)}: ${fix}`,
+  });
 }

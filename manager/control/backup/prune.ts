@@ -1,5 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { isOutOfSpace, type Snapshot } from "../../../model/backup/job.ts";
 import { backupLabel, getBackupPolicy, requireBackupPolicy } from "../../../model/backup/policy.ts";
@@ -8,6 +9,7 @@ import { type BackupRun, getRunSubject, getScheduleId, type RunSubject } from ".
 import { selectExpiredSnapshots } from "../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import { getStorageByNode, listDirectoryNodes } from "../../backup/known-repositories.ts";
 import type { Draft } from "../../store/draft.ts";
 import { precondition, requireRow } from "../check.ts";
 import {
@@ -33,11 +35,39 @@ export function queuePruning(
   { target, repository, service, nodeId }: RunSubject & Pick<BackupRun, "nodeId">,
   context: RunContext,
 ): void {
+  if (draft.cluster()?.schedulesSuspendedAt !== undefined) return;
+  const nodes = getStorageByNode(draft, target);
+  const getDirectory = (run: NewRun): string | undefined => nodes[run.nodeId ?? ""]?.directory?.id;
   const subject = { target, repository, ...(service && { service }), ...(nodeId && { nodeId }) };
-  const run: NewRun = { ...subject, kind: "prune", slot: 0, isScheduled: true };
-  // A prune that is already removing snapshots may have selected them with the previous retention policy.
-  const isPending = listUnfinishedRuns(draft).some((other) => other.step !== "forget" && isSameWork(other, run));
-  if (draft.cluster()?.schedulesSuspendedAt === undefined && !isPending) queueRun(draft, run, context);
+  for (const run of planPruneRuns(draft, { ...subject, kind: "prune", slot: 0, isScheduled: true })) {
+    // A prune that is already removing snapshots may have selected them with the previous retention policy.
+    const isPending = listUnfinishedRuns(draft).some(
+      (other) => other.step !== "forget" && isSameWork(other, run) && getDirectory(other) === getDirectory(run),
+    );
+    if (!isPending) queueRun(draft, run, context);
+  }
+}
+
+/** Without a node, the prune must cover each of the separate directories that the nodes may have. */
+function planPruneRuns(draft: Draft, run: NewRun): readonly NewRun[] {
+  const nodeIds = run.nodeId === undefined && run.service !== undefined ? listDirectoryNodes(draft, run) : [];
+  return nodeIds.length > 1 ? nodeIds.map((nodeId) => ({ ...run, nodeId })) : [run];
+}
+
+/**
+ * Prunes every repository of a full target that has a retention policy. The space may be used by another service, whose
+ * next successful backup would normally remove it.
+ */
+export function pruneFullTarget(draft: Draft, failed: BackupRun, context: RunContext): void {
+  const { target } = failed;
+  queuePruning(draft, failed, context);
+  for (const { id, target: other, keep, slots } of [...draft.all("backupSchedule")]) {
+    const hasBackups = Object.values(slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
+    if (other !== target || keep === undefined || !hasBackups || id === getScheduleId(failed.service?.id, target))
+      continue;
+    const service = draft.service(asId(id));
+    queuePruning(draft, getRunSubject(target, service && getServingService(service)), context);
+  }
 }
 
 export function requestPruning(
@@ -60,7 +90,8 @@ export function requestPruning(
     throw new SkeinError("CONFLICT", { reason: `prune ${duplicate.id} is in progress: wait for it, or cancel it` });
   const warnings =
     getRetention(draft, subject) === undefined ? [`no backup expires without ${getKeepSetting(subject)}`] : [];
-  return { id: queueRun(draft, run, context).id, warnings };
+  const ids = planPruneRuns(draft, run).map((each) => queueRun(draft, each, context).id);
+  return { id: ids.join(","), warnings };
 }
 
 export function formatFullTargetFix(subject: RunSubject): string {

@@ -68,6 +68,7 @@ export function restoreService(
   command: BackupCommand & { kind: "restoreService" | "recoverService" },
   context: Context,
 ): CommandResult {
+  if (command.isDryRun === true) return done;
   const { id, target, backup, repository, slot, nodeId } = command;
   const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";

@@ -76,7 +76,17 @@ export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, ste
 export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: Instant; error?: string }): void {
   const releasedRun = releaseRun(draft, run, now);
   const finishedRun: BackupRun = {
-    ...omit(releasedRun, ["step", "job", "backup", "waitingFor", "blockedSince", "outsideData", "repositoryWarning"]),
+    ...omit(releasedRun, [
+      "step",
+      "job",
+      "backup",
+      "waitingFor",
+      "blockedSince",
+      "outsideData",
+      "repositoryWarning",
+      "directory",
+      "localWarning",
+    ]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
     ...(error !== undefined && { error }),
@@ -111,14 +121,17 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...omit(before.failures ?? {}, [kind]),
     ...(error !== undefined && { [kind]: { at: now, error } }),
   };
-  const { outsideData, repositoryWarning } = run;
+  const { outsideData, repositoryWarning, localWarning } = run;
   const isGoodBackup = error === undefined && kind === "backup";
   const status: SlotStatus = {
-    ...(isGoodBackup ? omit(before, ["outsideData", "repositoryWarning", "mayCreateRepository"]) : before),
+    ...(isGoodBackup
+      ? omit(before, ["outsideData", "repositoryWarning", "localWarning", "mayCreateRepository"])
+      : before),
     failures,
     ...(isGoodBackup && { lastGoodAt: startedAt }),
     ...(isGoodBackup && outsideData !== undefined && { outsideData }),
     ...(isGoodBackup && repositoryWarning !== undefined && { repositoryWarning }),
+    ...(isGoodBackup && localWarning !== undefined && { localWarning }),
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
   };
   draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });

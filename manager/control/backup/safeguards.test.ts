@@ -2,14 +2,20 @@ import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import { asId } from "../../../base/id.ts";
+import type { DirectoryInfo } from "../../../model/backup/directory.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-import type { BackupRun } from "../../../model/backup/run.ts";
+import { type BackupRun, getRunSubject } from "../../../model/backup/run.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { getRepositoryExpectation } from "../../backup/known-repositories.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advanceBackups } from "./advance.ts";
 import { applyFindings } from "./findings.ts";
+import { queuePruning } from "./prune.ts";
+import { listUnfinishedRuns } from "./runs.ts";
+import { rememberRepository } from "./targets.ts";
 import { dayMs, hourMs, minuteMs, Simulation, targetSettings } from "./test/simulation.ts";
 
 const daily = "skein.backup.schedule=@daily";
@@ -133,6 +139,99 @@ describe("known repositories", () => {
   });
 });
 
+describe("directory targets", () => {
+  const share = { id: "share", mountPoint: "/mnt" };
+  const settings = { ...targetSettings, url: "/mnt/backups" };
+
+  /** Deploys db on w1. `directories` are what the nodes found when the target was added. */
+  function withDirectories(directories: Readonly<Record<string, DirectoryInfo>>, ...options: string[]): Simulation {
+    const simulation = new Simulation();
+    const entries = Object.entries(directories).map(([id, directory]) => [id, { directory, repositories: [] }]);
+    simulation.run({ kind: "removeBackupTarget", id: "offsite" });
+    simulation.run({ kind: "addBackupTarget", id: "offsite", target: settings, nodes: Object.fromEntries(entries) });
+    return simulation.deploy(...options);
+  }
+
+  function getExpectation(simulation: Simulation, node: string, view: View = simulation.state) {
+    const subject = getRunSubject("offsite", simulation.service);
+    const common = { id: "run", meta: newMeta(0), number: 0, kind: "backup", state: "running", slot: 1 } as const;
+    return getRepositoryExpectation(view, { ...subject, ...common, nodeId: asId<"node">(node) });
+  }
+
+  function allowLocal(simulation: Simulation): void {
+    const version = simulation.state.backupTarget("offsite")?.meta.version ?? 0;
+    simulation.run({ kind: "updateBackupTarget", id: "offsite", version, target: { ...settings, allowsLocal: true } });
+  }
+
+  test.each([{}, { mountPoint: "/mnt" }])(
+    "lets each node create the repository once in its own directory %j",
+    (own) => {
+      const simulation = withDirectories({ m1: own.mountPoint ? { ...own, id: "m1" } : own });
+      backUpWithReport(simulation, { directory: { ...own, id: "w1" } });
+      expect(getExpectation(simulation, "w1").exists).toBe(true);
+      const { lastBackup, ...expectation } = getExpectation(simulation, "w2");
+      expect(expectation).toEqual({ target: "offsite", siblings: [], directoryIds: ["w1"], ...own });
+      expect(listProblems(simulation)).toEqual(["The backups of db are on the node's own disk"]);
+      allowLocal(simulation);
+      expect(getExpectation(simulation, "w2")).toEqual({ target: "offsite", siblings: [], directoryIds: ["w1"] });
+      expect(listProblems(simulation)).toEqual([]);
+    },
+  );
+
+  test("takes the nodes of an older version's backups from the run history", () => {
+    const simulation = withDirectories({});
+    backUpWithReport(simulation, {});
+    const draft = createDraft(simulation.state);
+    draft.put("backupTarget", omit(assertPresent(draft.backupTarget("offsite"), "it"), ["repositories", "nodes"]));
+    const list = () => ["w1", "w2"].map((node) => getExpectation(simulation, node, draft).exists);
+    expect(list()).toEqual([true, undefined]);
+    for (const { id } of simulation.runs) draft.drop("backupRun", id);
+    expect(list()).toEqual([true, true]);
+  });
+
+  test("requires the repository on every node that has seen the share, and raises no alert", () => {
+    const simulation = withDirectories({ w1: share, w2: share });
+    expect(backUpWithReport(simulation, { directory: share })).not.toHaveProperty("warnings");
+    expect([getExpectation(simulation, "w2").exists, listProblems(simulation)]).toEqual([true, []]);
+  });
+
+  test.each<[Record<string, DirectoryInfo>, string | undefined]>([
+    [{ m1: {}, w2: share }, "/mnt"],
+    [{ m1: share }, "/mnt"],
+    [{ m1: {}, w1: { ...share, isNetwork: true } }, "/mnt"],
+    [{ m1: share, w1: share, w2: {}, w3: {} }, "/mnt"],
+    [{ m1: {}, w1: share }, undefined],
+    [{}, undefined],
+  ])("expects a mount for the first backup on w2 after the nodes reported %j: %s", (directories, mountPoint) => {
+    expect(getExpectation(withDirectories(directories), "w2").mountPoint).toBe(mountPoint);
+  });
+
+  test("prunes each node's directory", () => {
+    const simulation = withDirectories({}, "skein.backup.keep=1l");
+    backUpWithReport(simulation, { directory: { id: "w1" } });
+    const draft = createDraft(simulation.state);
+    const context = { now: 0, mint: <Kind extends string>() => asId<Kind>(`run${[...draft.backupRuns()].length}`) };
+    const run = assertPresent(simulation.runs[0], "a run");
+    rememberRepository(draft, { ...run, nodeId: asId<"node">("w2"), directory: { id: "w2" } });
+    const listNodes = () => listUnfinishedRuns(draft).map(({ nodeId }) => nodeId);
+    queuePruning(draft, run, context);
+    expect(listNodes()).toEqual(["w1"]);
+    queuePruning(draft, omit(run, ["nodeId"]), context);
+    expect(listNodes()).toEqual(["w1", "w2"]);
+  });
+});
+
+test("raises an alert from a failed manual backup of the cluster state until the next backup succeeds", () => {
+  const simulation = new Simulation();
+  const backUpCluster = (failing: string | undefined): readonly string[] => {
+    simulation.node("m1").failing = failing;
+    simulation.run({ kind: "backUpCluster", id: "offsite" });
+    return listProblems(simulation.wait(30 * dayMs));
+  };
+  expect(backUpCluster("state")).toEqual(["The last backup of the cluster state to offsite failed"]);
+  expect(backUpCluster(undefined)).toEqual([]);
+});
+
 describe("verification", () => {
   test("requires the last good backup when a scheduled verification finds only an older backup", () => {
     const simulation = withBackup("skein.backup.verify=@daily");
@@ -177,6 +276,23 @@ describe("data outside the volumes", () => {
     expect(listProblems(simulation)).toEqual(["The backups of db are incomplete"]);
     simulation.update("skein.volume-ignore=/data/db");
     expect(listProblems(simulation)).toEqual([]);
+  });
+
+  test.each([
+    ["anonymous-volume", [], "failed"],
+    ["anonymous-volume", ["skein.volume-ignore=/db"], "complete"],
+    ["bind-mount", [], "complete"],
+    ["bind-mount", ["skein.backup.command=a", "skein.backup.restore-command=b", "skein.backup.volumes=data"], "failed"],
+  ] as const)("ends a restore that finds data in the %s of a service with %j as %s", (kind, options, state) => {
+    const simulation = withBackup(...options);
+    const id = simulation.restore("restoreService", "w1");
+    simulation.stepUntil(id, "restore");
+    const { id: jobId = "", spec } = simulation.getRun(id).job ?? {};
+    expect(spec).toHaveProperty("inspects.taskId");
+    while (simulation.node("w1").getReport(jobId) === undefined) simulation.step();
+    const report = { state: "complete", outsideData: [{ kind, path: "/db" }] } as const;
+    simulation.run({ kind: "reportBackupJob", id, jobId, report });
+    expect(simulation.settle().getRun(id).state).toBe(state);
   });
 
   test("keeps a backup of empty volumes, and raises an alert", () => {
@@ -229,6 +345,16 @@ describe("retention", () => {
     expect(simulation.backups).toHaveLength(4);
     simulation.update("skein.backup.keep=1l");
     expect(simulation.settle().backups).toHaveLength(1);
+  });
+
+  test("applies another service's lower retention policy when the target becomes full", () => {
+    const simulation = new Simulation().deploy(daily, "skein.backup.keep=9l").wait(5 * dayMs);
+    simulation.update("skein.backup.keep=2l");
+    addService(simulation, "db", "blog");
+    const id = backUp(simulation, "blog_db");
+    simulation.stepUntil(id, "store");
+    simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report: full });
+    expect(simulation.settle().backups).toHaveLength(2);
   });
 
   test("removes the data of a backup that filled the target, even if no snapshot has expired", () => {
@@ -284,6 +410,18 @@ describe("waiting runs", () => {
     expect(listStates(simulation)).toEqual(["queued", "running"]);
     hang(simulation, 14 * minuteMs);
     expect(listStates(simulation)).toEqual(["running", "running"]);
+  });
+
+  test.each([0, -7 * dayMs])("fails a restore whose install step hangs, after a clock jump of %i ms", (jumpMs) => {
+    const simulation = withBackup("skein.backup.timeout=2h");
+    const id = simulation.restore("restoreService", "w1");
+    simulation.stepUntil(id, "install");
+    hang(simulation, jumpMs);
+    hang(simulation, 2 * hourMs - 1);
+    expect(simulation.getRun(id).state).toBe("running");
+    hang(simulation, 1);
+    expect(simulation.getRun(id).error).toContain("node w1 has not finished replacing the volume data within");
+    expect(simulation.wait(minuteMs).node("w1").containers.size).toBe(1);
   });
 
   test("raises an alert after a wait of an hour, and fails the run after 12 hours", () => {

@@ -11,7 +11,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { queuePruning } from "./prune.ts";
-import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
+import { findDuplicateRun, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
 
 /**
  * The subject of a backup schedule. This is either a service with backup labels, or the cluster state on one backup
@@ -64,7 +64,10 @@ function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
   });
   const clusterStateSubjects = [...draft.backupTargets()].flatMap(
     ({ id, clusterState }): readonly ScheduleSubject[] => {
-      if (clusterState === undefined) return [];
+      if (clusterState === undefined)
+        return hasManualClusterBackups(draft, id)
+          ? [{ target: id, slots: [0], backup: undefined, keep: undefined }]
+          : [];
       return [
         {
           target: id,
@@ -76,6 +79,16 @@ function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
     },
   );
   return [...serviceSubjects, ...clusterStateSubjects];
+}
+
+/**
+ * Manual backups need a stored schedule too, because it holds their result for the alerts. A schedule that an admin has
+ * just turned off still has a due time, and is dropped together with its alerts.
+ */
+function hasManualClusterBackups(draft: Draft, target: string): boolean {
+  const stored = draft.backupSchedule(getScheduleId(undefined, target));
+  if (stored !== undefined && stored.due.backup === undefined) return true;
+  return listUnfinishedRuns(draft).some((run) => run.target === target && run.service === undefined);
 }
 
 function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, context: RunContext): BackupSchedule {

@@ -5,7 +5,7 @@ import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.t
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { type BackupObstacle, findDataNode, planBackupJob } from "../../backup/backup-job.ts";
+import { type BackupObstacle, findDataNode, planBackupJob, planInspection } from "../../backup/backup-job.ts";
 import { findLastBackup, getRepositoryExpectation } from "../../backup/known-repositories.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
@@ -144,5 +144,6 @@ export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica)
   // restic omits a damaged snapshot from its list, so the verification may have selected an older backup.
   const lastBackup = findLastBackup(draft, run);
   const verifies = lastBackup !== undefined && backup.time < lastBackup.time ? { lastBackup } : {};
-  assignJob(draft, run, "restore", kind === "verify" ? { ...job, verifies } : job);
+  const inspection = kind !== "recover" && { inspects: planInspection(draft, replica, nodeId, []) };
+  assignJob(draft, run, "restore", { ...job, ...inspection, ...(kind === "verify" && { verifies }) });
 }

@@ -23,7 +23,7 @@ import {
   isStoppedByRun,
   switchReplica,
 } from "./hold.ts";
-import { forgetExpiredSnapshots, formatFullTargetFix, queuePruning } from "./prune.ts";
+import { forgetExpiredSnapshots, formatFullTargetFix, pruneFullTarget, queuePruning } from "./prune.ts";
 import { assignJob, finishRun, type RunContext, releaseRun } from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 import { rememberRepository } from "./targets.ts";
@@ -69,7 +69,7 @@ function failJob(draft: Draft, run: StartedRun, error: string, context: RunConte
   const isFull = run.kind === "backup" && isOutOfSpace(error);
   finishRun(draft, run, { ...context, error: isFull ? `${error}; ${formatFullTargetFix(run)}` : error });
   // No backup may succeed until a prune has removed the expired backups and the data of the failed attempts.
-  if (isFull) queuePruning(draft, run, context);
+  if (isFull) pruneFullTarget(draft, run, context);
 }
 
 function withProgress(

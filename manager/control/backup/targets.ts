@@ -3,17 +3,20 @@ import { omit } from "../../../base/collections.ts";
 import { invalid, SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
-import type { RunSubject, SlotStatus } from "../../../model/backup/run.ts";
-import type { BackupTarget } from "../../../model/backup/target.ts";
+import type { BackupRun, SlotStatus } from "../../../model/backup/run.ts";
+import { type BackupTarget, getTargetKind } from "../../../model/backup/target.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import {
   allRepositories,
   getScheduleRepository,
+  getStorageByNode,
   listKnownRepositories,
   listUsedRepositories,
+  maxRecordedNodes,
 } from "../../backup/known-repositories.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition } from "../check.ts";
@@ -24,20 +27,20 @@ const maxBackupTargets = 20;
 
 export function addTarget(
   draft: Draft,
-  { id, target }: BackupCommand & { kind: "addBackupTarget" },
+  { id, target, nodes = {} }: BackupCommand & { kind: "addBackupTarget" },
   { now }: Context,
 ): CommandResult {
   if (draft.backupTarget(id) !== undefined) throw new SkeinError("EXISTS", { kind: "backup target", name: id });
   if ([...draft.backupTargets()].length >= maxBackupTargets)
     throw invalid(`the limit of ${maxBackupTargets} backup targets has been reached: remove a target first`);
   rejectSharedUrl(draft, id, target.url);
-  draft.put("backupTarget", { ...target, id, meta: newMeta(now), repositories: [] });
+  draft.put("backupTarget", { ...target, id, meta: newMeta(now), repositories: [], nodes });
   return { id, warnings: [] };
 }
 
 export function updateTarget(
   draft: Draft,
-  { id, version, target, createRepository }: BackupCommand & { kind: "updateBackupTarget" },
+  { id, version, target, createRepository, nodes = {} }: BackupCommand & { kind: "updateBackupTarget" },
   { now }: Context,
 ): CommandResult {
   const before = requireTarget(draft, id);
@@ -47,7 +50,11 @@ export function updateTarget(
     rejectSharedUrl(draft, id, target.url);
     rejectUnfinishedRuns(draft, id);
   }
-  draft.put("backupTarget", { ...omit(before, ["clusterState"]), ...target });
+  draft.put("backupTarget", {
+    ...omit(before, ["clusterState", "allowsLocal"]),
+    ...target,
+    ...(url !== target.url && { nodes }),
+  });
   const forgottenPath = url === target.url ? createRepository : allRepositories;
   if (forgottenPath !== undefined) forgetRepository(draft, id, forgottenPath, now);
   return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
@@ -63,8 +70,13 @@ function forgetRepository(draft: Draft, id: string, path: string, now: Instant):
       `CreateRepository: target ${id} has no repository ${path}: use one of ${[...paths, allRepositories].join(", ")}`,
     );
   const isForgotten = (other: string | undefined): boolean => path === allRepositories || other === path;
+  const nodes = Object.entries(getStorageByNode(draft, id)).map(([nodeId, storage]) => [
+    nodeId,
+    { ...storage, repositories: storage.repositories.filter((other) => !isForgotten(other)) },
+  ]);
   draft.put("backupTarget", {
     ...target,
+    nodes: Object.fromEntries(nodes),
     repositories: known.filter((other) => !isForgotten(other)),
     creatableRepositories:
       path === allRepositories ? [] : [...new Set([...(target.creatableRepositories ?? []), path])],
@@ -87,14 +99,21 @@ function forgetRepository(draft: Draft, id: string, path: string, now: Instant):
 const maxKnownRepositories = 1_000;
 
 /** Records that the repository has received a backup, so that no later backup creates it again. */
-export function rememberRepository(draft: Draft, { target: id, repository }: RunSubject): void {
+export function rememberRepository(draft: Draft, run: BackupRun): void {
+  const { target: id, repository, nodeId = "", directory } = run;
   const target = requireTarget(draft, id);
-  if (target.repositories?.includes(repository) === true) return;
-  draft.put("backupTarget", {
+  const add = (paths: readonly string[] = []): readonly string[] =>
+    [...new Set([...paths, repository])].slice(-maxKnownRepositories);
+  const nodes = getStorageByNode(draft, id);
+  const storage = { ...nodes[nodeId], ...(directory && { directory }), repositories: add(nodes[nodeId]?.repositories) };
+  const entries = Object.entries({ ...nodes, [nodeId]: storage }).slice(-maxRecordedNodes);
+  const updated: BackupTarget = {
     ...target,
-    repositories: [...new Set([...listKnownRepositories(draft, id), repository])].slice(-maxKnownRepositories),
+    repositories: add(listKnownRepositories(draft, id)),
     creatableRepositories: (target.creatableRepositories ?? []).filter((path) => path !== repository),
-  });
+    ...(getTargetKind(target.url) === "directory" && { nodes: Object.fromEntries(entries) }),
+  };
+  if (!isSame(updated, target)) draft.put("backupTarget", updated);
 }
 
 /** Removes a backup target from the cluster state. The backups stored on the target are not deleted. */

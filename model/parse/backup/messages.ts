@@ -25,6 +25,7 @@ import {
   readDocument,
   text,
 } from "../schema.ts";
+import { directoryInfo } from "./directory.ts";
 
 /* Parses backup requests from users and replies from nodes. Error messages never include a URL, key or credential. */
 
@@ -50,6 +51,7 @@ const targetRequest = objectSchema<TargetRequest>(
     ClusterSchedule: keepZero(settingField),
     ClusterKeep: keepZero(settingField),
     CreateRepository: settingField,
+    AllowLocal: keepZero(flag),
     SkipCheck: flag,
   },
   { defaults: {} },
@@ -80,9 +82,13 @@ export function applyTargetRequest(request: TargetRequest, before: TargetSetting
   const kind = getTargetKind(url);
   const existingCredentials = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
   const clusterState = parseClusterState(request, before?.clusterState);
+  if (request.AllowLocal === true && kind !== "directory")
+    throw createBadRequestError("AllowLocal applies only to directory targets: remove it");
+  const allowsLocal = request.AllowLocal ?? (url === before?.url && before.allowsLocal === true);
   return {
     url,
     key,
+    ...(allowsLocal && { allowsLocal }),
     credentials: parseCredentials(request, kind, existingCredentials),
     ...(clusterState && { clusterState }),
   };
@@ -199,6 +205,7 @@ const jobReport = objectSchema<JobReport>(
     previousVolumes: list(truncatedString(255), 1_000),
     outsideData: outsideDataList,
     repositoryWarning: truncatedString(1_000),
+    directory: keepZero(directoryInfo),
     isUncached: flag,
   },
   { defaults: { state: "failed" } },

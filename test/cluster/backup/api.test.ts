@@ -9,7 +9,8 @@ import { type Api, createApi } from "../../../manager/api/api.ts";
 import { openBackup } from "../../../manager/api/backup/archive.ts";
 import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
 import type { RunSummary } from "../../../model/backup/api.ts";
-import type { JobPoll, JobReport, SnapshotQuery, StateChunk } from "../../../model/backup/job.ts";
+import type { FilesQuery, FilesReply } from "../../../model/backup/directory.ts";
+import type { JobPoll, JobReport, Snapshot, SnapshotQuery, StateChunk } from "../../../model/backup/job.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { createLogger } from "../../../node/log.ts";
 import { SimulatedNode, SimulatedTarget } from "../../model/storage/simulated-node.ts";
@@ -36,6 +37,8 @@ let caller: Caller;
 let key: string;
 /** While this is set, jobs make no progress. */
 let isStalled = false;
+let isWorkerOutdated = false;
+let areFilesOnManagers = false;
 
 const findLeader = () => managers.find((each) => each.node.presumedLeader() !== undefined);
 const get = async (path: string) => (await follower.request("GET", `/skein/v1${path}`)).body;
@@ -72,26 +75,47 @@ function replyToPoll(poll: JobPoll): JobReport {
   return node.getReport(poll.id) ?? { state: "running" };
 }
 
-function replyToListing(client: NodeQueryClient, { repository }: SnapshotQuery): object {
-  const { targetUrl, path, credentials } = repository;
+function listSnapshots(path: string, targetName?: string): readonly Snapshot[] {
+  const runs = [...(findLeader()?.node.presumedLeader()?.manager.view().backupRuns() ?? [])].filter(
+    (run) => run.repository === path && (targetName ?? run.target) === run.target,
+  );
+  return target.snapshots.filter(({ tags }) => runs.some(({ id }) => tags.includes(`backup=${id}`)));
+}
+
+function isManager(client: NodeQueryClient): boolean {
   const manager = findLeader()?.node.presumedLeader()?.manager;
-  const isManager = [...(manager?.managerStates().keys() ?? [])].some((id) => manager?.queryClientOf(id) === client);
-  if (!isManager) workerListings.push(`${targetUrl}/${path}`);
-  if (targetUrl === "/local" && isManager) return { snapshots: [] };
-  if (targetUrl !== "/local" && credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
-  const runs = [...(manager?.view().backupRuns() ?? [])].filter((run) => run.repository === path);
-  return { snapshots: target.snapshots.filter(({ tags }) => runs.some(({ id }) => tags.includes(`backup=${id}`))) };
+  return [...(manager?.managerStates().keys() ?? [])].some((id) => manager?.queryClientOf(id) === client);
+}
+
+function replyToListing(client: NodeQueryClient, { repository, files }: SnapshotQuery): object {
+  const { targetUrl, path, credentials } = repository;
+  if (!isManager(client)) workerListings.push(`${targetUrl}/${path}`);
+  if (files !== undefined) return { snapshots: files.flatMap(({ data }) => JSON.parse(atob(data))) };
+  if (targetUrl === "/local")
+    return { snapshots: isManager(client) === areFilesOnManagers ? listSnapshots(path, "local") : [] };
+  if (credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
+  return { snapshots: listSnapshots(path) };
+}
+
+/** The directory /local is separate on each node. */
+function replyToFilesQuery(client: NodeQueryClient, { path }: FilesQuery): FilesReply {
+  const snapshots = isManager(client) === areFilesOnManagers ? listSnapshots(path, "local") : [];
+  if (snapshots.length === 0) return { files: [] };
+  return { fingerprint: "files", files: [{ name: "config", data: btoa(JSON.stringify(snapshots)) }] };
 }
 
 beforeAll(async () => {
   const { sendQuery, supports } = NodeQueryClient.prototype;
   vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (this: NodeQueryClient, topic) {
+    if (topic === "backupFiles" && isWorkerOutdated && !isManager(this)) return false;
     return supports.call(this, topic.startsWith("backup") ? "volumes" : topic);
   });
   vi.spyOn(NodeQueryClient.prototype, "sendQuery").mockImplementation(async function (this: NodeQueryClient, ...query) {
     const [topic, body] = query;
     if (topic === "backupJob") return replyToPoll(body as JobPoll);
     if (topic === "backupState") return void stateChunks.push(body as StateChunk);
+    if (topic === "backupDirectory") return {};
+    if (topic === "backupFiles") return replyToFilesQuery(this, body as FilesQuery);
     if (topic !== "backupList") return await sendQuery.apply(this, query);
     return replyToListing(this, body as SnapshotQuery);
   });
@@ -179,6 +203,20 @@ test("denies a deployer access to another stack's volume, even if an admin mount
     expect([status, body.message]).toEqual([403, expect.stringContaining("volume bank_data")]);
 });
 
+test("denies a dry run that the caller may not perform, instead of showing the plan", async () => {
+  const update = async (...extra: readonly object[]): Promise<void> => {
+    const { Version } = (await follower.request("GET", "/services/bank_db")).body;
+    const Mounts = [{ Type: "volume", Source: "bank_data", Target: "/data" }, ...extra];
+    const spec = { ...createSpec("bank", "bank_data"), TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts } } };
+    await follower.request("POST", `/services/bank_db/update?version=${Version.Index}`, spec);
+  };
+  await update({ Type: "volume", Source: "shop_data", Target: "/shop", ReadOnly: true });
+  const banker: Caller = { name: "ci", role: "deploy", stacks: ["bank"] };
+  const { status, body } = await requestAs(banker, "POST /skein/v1/services/bank_db/restore", { DryRun: true });
+  await update();
+  expect([status, body.message]).toEqual([403, expect.stringContaining("volume shop_data")]);
+});
+
 test("reports that the last good backup is missing, instead of reporting that there is no backup", async () => {
   const { snapshots } = target;
   target.snapshots = [];
@@ -189,7 +227,7 @@ test("reports that the last good backup is missing, instead of reporting that th
   expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
 });
 
-test("lists a repository on a worker only if that worker has written to a directory that no manager can read", async () => {
+test("lists a worker's own directory without sending the password to that worker, unless it is outdated", async () => {
   const viewer: Caller = { name: "guest", role: "view", stacks: ["shop"] };
   const list = async (name: string) =>
     (await requestAs(viewer, `GET /skein/v1/backups/snapshots?service=shop_db&target=${name}`)).body;
@@ -198,17 +236,29 @@ test("lists a repository on a worker only if that worker has written to a direct
     const Labels = { ...Spec.Labels, "skein.backup.to": name };
     await follower.request("POST", `/services/shop_db/update?version=${Version.Index}`, { ...Spec, Labels });
   };
-  await post("/backups/targets", { Name: "local", URL: "/local", Key: key });
+  const { Warnings } = (await post("/backups/targets", { Name: "local", URL: "/local", Key: key })).body;
+  expect(Warnings).toEqual([expect.stringContaining("/local is a local directory on")]);
   // A prune run lists the repository on the worker that it is assigned to.
-  await until("the prune runs", async () => (await get("/backups/runs")).every((run: RunSummary) => run.EndedAt));
-  workerListings.length = 0;
+  const waitForPruning = async (): Promise<void> => {
+    await until("the prune runs", async () => (await get("/backups/runs")).every((run: RunSummary) => run.EndedAt));
+    workerListings.length = 0;
+  };
+  await waitForPruning();
   expect([(await list("offsite")).length, await list("local"), workerListings]).toEqual([1, [], []]);
   await setTarget("local");
   const [id] = (await post("/services/shop_db/backup")).body.Runs;
-  await waitForRun(id);
+  const { Hostname } = await waitForRun(id);
+  await waitForPruning();
+  const planRestore = () => post("/services/shop_db/restore", { DryRun: true });
+  expect(await list("local")).toMatchObject([{ ID: id, Hostnames: [Hostname] }]);
+  expect([(await planRestore()).body.Plan.Backup.ID, workerListings]).toEqual([id, []]);
+  areFilesOnManagers = true;
+  expect((await planRestore()).body.message).toContain(`but not on node ${Hostname}`);
+  areFilesOnManagers = false;
   await setTarget("offsite");
-  expect(await list("local")).toContainEqual(expect.objectContaining({ ID: id }));
-  expect(new Set(workerListings)).toEqual(new Set(["/local/stacks/shop"]));
+  isWorkerOutdated = true;
+  expect([await list("local"), workerListings]).toMatchObject([[{ ID: id }], ["/local/stacks/shop"]]);
+  isWorkerOutdated = false;
 });
 
 test("reports another stack's task like a task that does not exist", async () => {

@@ -73,9 +73,9 @@ beforeAll(async () => {
   startWebhook();
   for (const host of ["m1", "w1"]) await cluster.run(host, "mount --bind share unmounted");
   await skein(`alert add http://${lab.host("client").address}:${webhookPort}/`);
-  await skein(`backup target add state ${directory}/state > backup.key`);
+  await skein(`backup target add --allow-local state ${directory}/state > backup.key`);
   for (const name of [...stacks, "replacement"])
-    await skein(`backup target add --key-file backup.key ${name} ${directory}/${name}`);
+    await skein(`backup target add --allow-local --key-file backup.key ${name} ${directory}/${name}`);
   // Like the official PostgreSQL image, this image declares its data directory as a volume.
   await cluster.engine(`create --name template ${databaseImage}`);
   await cluster.engine("commit --change 'VOLUME /data' template declared:latest");

@@ -1,8 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { FilesReply } from "../../../model/backup/directory.ts";
 import type { RepositoryExpectation, RestoreJob, VolumesJob } from "../../../model/backup/job.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
+import { parseFilesReply } from "../../../model/parse/backup/directory.ts";
 import { findUnmountedParent } from "./checks.ts";
+import { inspectDirectory } from "./target-directory.ts";
 import { createFastRepository } from "./test/fast-repository.ts";
 import { BackupNode } from "./test/node.ts";
 
@@ -82,6 +85,31 @@ describe("missing repositories", () => {
     expect((await backUp({ siblings })).error).toBe("restic init failed with exit code 1: created");
   });
 
+  test("creates no repository in a directory that has had it, or where the expected mount is missing", async () => {
+    const id = (await backUp()).directory?.id ?? "";
+    rmSync(node.repository, { recursive: true });
+    node.wrapRestic(`case "$*" in *" init") echo created >&2; exit 1;; esac`);
+    expect((await backUp({ directoryIds: [id] })).error).toContain("--create-repository");
+    expect((await backUp({ mountPoint: node.access.targetUrl })).error).toContain("nothing is mounted there");
+    expect((await backUp({ directoryIds: ["another"] })).error).toContain("created");
+  });
+
+  test("reports a mount only if it is separate from the system and the data", async () => {
+    const [file, { targetUrl }] = [`${node.directory}/mountinfo`, node.access];
+    const inspect = (...mounts: readonly (readonly [string, string])[]) => {
+      const lines = [["/", "ext4"], ...mounts].map(([point, type]) => `1 1 0:1 / ${point} rw shared:1 - ${type} x rw`);
+      writeFileSync(file, lines.join("\n"));
+      return inspectDirectory(targetUrl, [node.path("data")], file);
+    };
+    expect(await inspect([`${targetUrl}s`, "nfs"])).toEqual({});
+    expect(await inspect([node.directory, "xfs"])).toEqual({});
+    expect(await inspect([targetUrl, "xfs"])).toEqual({ mountPoint: targetUrl });
+    expect(await inspect([targetUrl, "autofs"], [targetUrl, "nfs4"])).toEqual({
+      mountPoint: targetUrl,
+      isNetwork: true,
+    });
+  });
+
   test("stores the backup with a warning when the repository lacks the previous backup", async () => {
     expect(await backUp({ exists: true, lastBackup })).toMatchObject({
       state: "complete",
@@ -101,6 +129,19 @@ describe("missing repositories", () => {
     expect(await find("/dev/a / ext4", `#nas:/b ${targetUrl} nfs`, `nas:/b ${targetUrl}/stack nfs`)).toBeUndefined();
     expect(await find(`nas:/b\t${targetUrl}/ nfs nofail 0 0`)).toBe(targetUrl);
   });
+});
+
+test("lists the snapshots from the files that a node has read without the password", async () => {
+  await createBackup();
+  const { targetUrl, path } = node.access;
+  const reply = (await node.runner.topics["backupFiles"]?.({ targetUrl, path, offset: 0 })) as FilesReply;
+  const snapshots = await node.list();
+  rmSync(targetUrl, { recursive: true });
+  expect(await node.query("backupList", { tags: [], files: parseFilesReply(reply).files })).toEqual({ snapshots });
+  expect([snapshots.length, readdirSync(`${node.directory}/state/temporary-caches`)]).toEqual([1, []]);
+  const costlyKey = { name: `keys/${"0".repeat(64)}`, data: btoa(JSON.stringify({ N: 2, n: 2 ** 30, r: 8, p: 1 })) };
+  for (const file of [{ name: "../config", data: "" }, costlyKey])
+    expect(() => parseFilesReply({ files: [file] })).toThrow("not those of a restic repository");
 });
 
 test("reports the files in a writable bind mount when the service has no container", async () => {

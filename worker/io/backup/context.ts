@@ -1,5 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import type { TaskId } from "../../../base/id.ts";
+import type { DirectoryInfo } from "../../../model/backup/directory.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -24,6 +25,7 @@ export interface JobContext extends BackupHost {
   readonly leases: PauseLeases;
   /** Aborts when the job is canceled or skeind stops. */
   readonly signal: AbortSignal;
+  inspectDirectory(targetUrl: string): Promise<DirectoryInfo>;
   onProgress(bytes: number, totalBytes: number | undefined): void;
 }
 

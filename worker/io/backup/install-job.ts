@@ -27,6 +27,9 @@ export async function installVolumes(
 ): Promise<JobResult> {
   const { engine, store, signal } = context;
   const record = store.installs.get(id) ?? (await planInstall(job, engine));
+  // If the job was canceled in the meantime, the task may be starting on the old data.
+  if (signal.aborted && !store.installs.has(id)) await removeCreatedVolumes(engine, record.createdVolumes);
+  signal.throwIfAborted();
   for (;;) {
     let failure: unknown;
     try {

@@ -4,11 +4,12 @@ import { dirname, join } from "node:path";
 import { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
-import { backupLabel } from "../../../model/backup/policy.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { findOutsideData } from "../outside-data.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
 import { awaitAll, type BackupHost, type JobContext, type JobResult } from "./context.ts";
+import { DumpDestinations } from "./loaded-dump.ts";
 import type { ProgressCallback, Repository } from "./restic/repository.ts";
 import { requireNoNestedMounts, requireSpaceForCopies } from "./restore-copy.ts";
 import { DiskBudget } from "./restore-space.ts";
@@ -33,10 +34,11 @@ export async function restoreBackup(
     if (first === undefined) throw new Error("the restore job has no volumes");
     const budget = await DiskBudget.open(dirname(dirname(first)));
     await requireSpaceForFiles(job, repository, budget);
+    const destinations = new DumpDestinations(job, directories);
     const bytes = await budget.enforce(signal, (within) =>
-      fillStagingVolumes(item, job, { repository, directories, budget }, { ...context, signal: within }),
+      fillStagingVolumes(item, job, { repository, directories, budget, destinations }, { ...context, signal: within }),
     );
-    await requireLoadedDump(job, directories);
+    await destinations.requireChanges();
     const copies = await awaitAll(
       replaced.map(async (volume) => ({ ...volume, staged: await getMountPoint(engine, volume.stagingName) })),
     );
@@ -44,7 +46,10 @@ export async function restoreBackup(
     // Flush the restored files to disk, because restic does not flush them. Otherwise a power loss could leave the files
     // empty after they have replaced the service's data.
     await promisify(execFile)("sync", ["-f", ...directories], { signal });
-    return bytes === 0 ? {} : { bytes };
+    const { inspects } = job;
+    const containerId = inspects?.taskId && context.findContainer(inspects.taskId);
+    const outsideData = inspects ? await findOutsideData(engine, { ...inspects, containerId, signal }) : [];
+    return { ...(bytes > 0 && { bytes }), ...(outsideData.length > 0 && { outsideData }) };
   } catch (error) {
     // Free the disk space now, because the leader may be unreachable. If this fails, the later cleanup tries again.
     await removeStagingResources(context, context.store, item.runId).catch(() => undefined);
@@ -85,30 +90,18 @@ async function requireSpaceForFiles(
   if (!mayFit) throw shortage;
 }
 
-/** Throws if the restore command has put the data elsewhere. The service would otherwise start with an empty volume. */
-async function requireLoadedDump({ volumes, dump }: RestoreJob, directories: readonly string[]): Promise<void> {
-  for (const [index, { name }] of volumes.entries()) {
-    const directory = directories[index];
-    if (directory === undefined || dump?.volumes?.includes(name) !== true) continue;
-    const { stdout } = await promisify(execFile)("find", [directory, "-type", "f", "-print", "-quit"]);
-    if (stdout !== "") continue;
-    throw new Error(
-      `the restore command wrote no files to volume ${name}: mount the volume where the application stores its data, or set ${backupLabel.volumes} to only the volumes that the dump fills`,
-    );
-  }
-}
-
 interface Staging {
   readonly repository: Repository;
   readonly directories: readonly VolumeDirectory[];
   readonly budget: DiskBudget;
+  readonly destinations: DumpDestinations;
 }
 
 /** Restores the files, loads the dump and runs the check command. Returns the number of restored bytes. */
 async function fillStagingVolumes(
   { runId, scratchTask }: BackupJobItem,
   job: RestoreJob,
-  { repository, directories, budget }: Staging,
+  { repository, directories, budget, destinations }: Staging,
   context: JobContext,
 ): Promise<number> {
   const { engine, signal, onProgress } = context;
@@ -130,10 +123,11 @@ async function fillStagingVolumes(
     const failureController = new AbortController();
     const stream = new Transform({
       transform(chunk: Buffer, _encoding, done) {
+        const recording = bytes === 0 ? destinations.recordFiles() : undefined;
         bytes += chunk.length;
         onProgress(bytes, undefined);
         // Check before each chunk, because a fast command can write more than the reserve between two periodic checks.
-        budget.check().then(
+        Promise.all([recording, budget.check()]).then(
           () => done(null, chunk),
           (error: unknown) => failureController.abort(error),
         );

@@ -118,6 +118,30 @@ describe("restore", () => {
     expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
   });
 
+  test("rejects a dump that changes none of the files that the application has created at startup", async () => {
+    node.engine.onExec = async ({ onOutput }) => {
+      await onOutput?.(Buffer.from("insert"));
+      return { exitCode: 0, messages: "" };
+    };
+    const snapshot = toSnapshot(await node.run({ kind: "dump", taskId: node.taskId, command: "dump", tags: [] }));
+    const load = (file: string) => {
+      node.engine.onExec = async ({ input }) => {
+        writeFileSync(node.path("staging", "rows"), "");
+        writeFileSync(file, input ? await text(input) : "");
+        return { exitCode: 0, messages: "" };
+      };
+      return node.run({ kind: "restore", volumes: [staged], dump: { snapshot, command: "load", volumes: ["data"] } });
+    };
+    expect((await load(`${node.directory}/elsewhere`)).error).toContain("wrote no files to volume data");
+    expect((await load(node.path("staging", "rows"))).state).toBe("complete");
+  });
+
+  test("reports the service's data outside its volumes", async () => {
+    const inspects = { volumes: [], bindMounts: [{ source: node.path("data"), target: "/db" }] };
+    const { outsideData } = await node.run({ kind: "restore", volumes: [staged], inspects });
+    expect(outsideData).toEqual([{ kind: "bind-mount", path: "/db" }]);
+  });
+
   test("kills the restore command without closing its input when restic fails", async () => {
     node.wrapRestic('case "$*" in *" dump "*) echo partial; echo pack is damaged >&2; exit 1;; esac');
     let isEnded = false;
@@ -198,6 +222,15 @@ describe("install", () => {
       await node.restart();
       expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
       expect(node.runner.isRestoringVolume("data")).toBe(true);
+      // The leader may have timed out and assigned other jobs.
+      for (const job of [install("data"), { kind: "volumes", volumes: [{ name: "data", tags: [] }] } as const]) {
+        const items = [
+          { id: "job-1", job: install("data") },
+          { id: job.kind, job },
+        ];
+        node.runner.update(items.map((item) => ({ ...item, kind: "backupJob", runId: item.id })));
+        expect((await node.poll(job.kind)).error).toContain("volume data is still being restored");
+      }
       expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
       expect([read("data"), read("data.before"), node.runner.isRestoringVolume("data")]).toEqual(["new", "old", false]);
     },

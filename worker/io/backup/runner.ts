@@ -1,9 +1,17 @@
+import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import {
+  backupDirectoryTopic,
+  backupFilesTopic,
+  type DirectoryInfo,
+  type DirectoryQuery,
+  type FilesQuery,
+} from "../../../model/backup/directory.ts";
 import {
   type BackupJobItem,
   backupJobTopic,
@@ -29,6 +37,7 @@ import { getScratchName } from "./scratch-container.ts";
 import { StateUpload } from "./state-upload.ts";
 import { BackupStore } from "./store.ts";
 import { backUpDump, backUpState } from "./stream-jobs.ts";
+import { createDirectoryId, inspectDirectory, readRepositoryFiles, writeRepositoryFiles } from "./target-directory.ts";
 import { backUpVolumes } from "./volumes-job.ts";
 
 export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory" | "onRetry"> {
@@ -61,6 +70,7 @@ interface RepositoryUse extends Pick<RepositoryOptions, "signal" | "onWait"> {
 
 const temporaryCaches = "temporary-caches";
 const listTimeoutMs = 45_000;
+const maxDirectoryReads = 64;
 const maxErrorLength = 3_000;
 
 /** Runs the backup jobs that the leader assigns to this node. See model/backup/job.ts for the protocol. */
@@ -69,6 +79,10 @@ export class BackupRunner {
     // The casts are safe because the leader serialized the same types.
     [backupJobTopic]: (poll) => this.#poll(poll as JobPoll),
     [backupListTopic]: (query) => this.#list(query as SnapshotQuery),
+    [backupDirectoryTopic]: (query) =>
+      this.#readDirectory(query as DirectoryQuery, (url) => this.#inspectNewTarget(url)),
+    [backupFilesTopic]: (query) =>
+      this.#readDirectory(query as FilesQuery, () => readRepositoryFiles(query as FilesQuery)),
     [backupStateTopic]: async (chunk) => this.#getUpload((chunk as StateChunk).id).add(chunk as StateChunk),
   };
   readonly #options: BackupRunnerOptions;
@@ -76,6 +90,7 @@ export class BackupRunner {
   readonly #leases: PauseLeases;
   readonly #activeJobs = new Map<string, ActiveJob>();
   readonly #uploads = new Map<string, StateUpload>();
+  readonly #directoryReads = new Map<string, { last: Promise<unknown>; pending: number }>();
   readonly #cleanupJob = new CoalescedJob(() => this.#removeLeftovers());
   /**
    * The jobs that are assigned to this node, or undefined until a leader has sent the complete assignments. While the
@@ -228,7 +243,19 @@ export class BackupRunner {
     const onProgress = (bytes: number, totalBytes: number | undefined): void => {
       Object.assign(progress, { bytes, totalBytes });
     };
-    const context: JobContext = { ...this.#options, store: this.#store, leases: this.#leases, signal, onProgress };
+    const context: JobContext = {
+      ...this.#options,
+      store: this.#store,
+      leases: this.#leases,
+      signal,
+      onProgress,
+      inspectDirectory: (url) => this.#inspectDirectory(url),
+    };
+    // After the leader has stopped waiting for an `install` job, it may assign other jobs for the same volumes.
+    const usesVolumes = job.kind === "volumes" || (job.kind === "install" && !this.#store.installs.has(id));
+    const busyVolume = usesVolumes ? job.volumes.find(({ name }) => this.isRestoringVolume(name)) : undefined;
+    if (busyVolume !== undefined)
+      throw new Error(`volume ${busyVolume.name} is still being restored: retry when its task has started`);
     if (job.kind === "install") return await installVolumes(id, job, context, onWait);
     const emptyCache = job.kind === "restore" && job.verifies !== undefined ? id : undefined;
     return await this.#withRepository(access, { signal, onWait, emptyCache }, async (repository) => {
@@ -257,11 +284,46 @@ export class BackupRunner {
     });
   }
 
-  async #list({ repository: access, tags }: SnapshotQuery): Promise<{ readonly snapshots: readonly Snapshot[] }> {
-    const snapshots = await withTimeout(listTimeoutMs, this.#options.signal, (signal) =>
-      this.#withRepository(access, { signal, onWait: () => undefined }, (repository) => repository.list(tags)),
-    );
-    return { snapshots: (snapshots ?? []).map(({ id, tags }) => ({ id, tags })) };
+  async #list({ repository, tags, files }: SnapshotQuery): Promise<{ readonly snapshots: readonly Snapshot[] }> {
+    const copy = join(this.#options.directory, temporaryCaches, randomUUID());
+    try {
+      if (files !== undefined) await writeRepositoryFiles(join(copy, repository.path), files);
+      const access = files === undefined ? repository : { ...repository, targetUrl: copy };
+      const use = { onWait: () => undefined, emptyCache: files && randomUUID() };
+      const snapshots = await withTimeout(listTimeoutMs, this.#options.signal, (signal) =>
+        this.#withRepository(access, { ...use, signal }, (opened) => opened.list(tags)),
+      );
+      return { snapshots: (snapshots ?? []).map(({ id, tags }) => ({ id, tags })) };
+    } finally {
+      await rm(copy, { recursive: true, force: true });
+    }
+  }
+
+  /** Reads each target in one thread at a time. A read from a hung file server blocks one of Node's few I/O threads. */
+  async #readDirectory<Reply>({ targetUrl }: DirectoryQuery, read: (url: string) => Promise<Reply>): Promise<Reply> {
+    const reads = this.#directoryReads.get(targetUrl) ?? { last: Promise.resolve(), pending: 0 };
+    if (reads.pending >= maxDirectoryReads) throw new Error(`${targetUrl} does not respond`);
+    this.#directoryReads.set(targetUrl, reads);
+    reads.pending += 1;
+    const reply = reads.last.then(() => read(targetUrl));
+    reads.last = reply.catch(() => undefined); // The caller receives the error.
+    try {
+      return await reply;
+    } finally {
+      reads.pending -= 1;
+      if (reads.pending === 0) this.#directoryReads.delete(targetUrl);
+    }
+  }
+
+  async #inspectNewTarget(url: string): Promise<DirectoryInfo> {
+    // Leave a directory without a mount empty, because it may be the mount point of a share.
+    if ((await this.#inspectDirectory(url)).mountPoint !== undefined) await createDirectoryId(url);
+    return await this.#inspectDirectory(url);
+  }
+
+  async #inspectDirectory(url: string): Promise<DirectoryInfo> {
+    const { engine, directory } = this.#options;
+    return await inspectDirectory(url, [dirname(directory), join((await engine.info()).directory, "volumes")]);
   }
 
   async #withRepository<Result>(

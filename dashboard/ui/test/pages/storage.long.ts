@@ -115,6 +115,18 @@ describe("volumes", () => {
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", state: "complete", backupId: older });
   });
 
+  test("restores the backup of another service", async () => {
+    for (const stack of ["shop", "blog"]) storage.deploy(stack, backedUp);
+    const id = storage.backUp("blog_db");
+    await open("/volumes/shop_data");
+    await user.press("Use another service's backup");
+    await field("Service name").fill("blog_db");
+    await user.press("Find backups");
+    await dialog().getByText("the backup was made by service blog_db").waitFor();
+    await submit(`skein backup restore --backup ${id} --from=blog_db shop_db`);
+    expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", backupId: id, volumes: ["shop_data"] });
+  });
+
   test("restores a backup into the replica that it was made from", async () => {
     storage.deploy("shop", backedUp, "replicas=2", "max=1");
     for (const node of storage.simulation.nodes.values()) node.volumes.set("shop_data", 1);

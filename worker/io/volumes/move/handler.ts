@@ -21,6 +21,7 @@ interface MoveHandlerOptions {
   readonly engine: Engine;
   readonly channels: ChannelOpener;
   readonly pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
+  readonly isRestoringVolume?: (volume: string) => boolean;
 }
 
 /**
@@ -73,6 +74,14 @@ export class VolumeMoveHandler {
   }
 
   #run(operation: MoveOperation, signal: AbortSignal): Promise<unknown> {
+    // A node finishes replacing a volume's data even after the restore has timed out.
+    const busyVolume = ("names" in operation ? operation.names : []).find((name) =>
+      this.#options.isRestoringVolume?.(name),
+    );
+    if (busyVolume !== undefined)
+      throw new SkeinError("PRECONDITION", {
+        reason: `volume ${busyVolume} is still being restored: retry when its task has started`,
+      });
     switch (operation.kind) {
       case "inspect":
         return this.#withSource(operation.moveId, (source) => source.inspect(operation, signal));

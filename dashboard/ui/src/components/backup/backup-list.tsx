@@ -11,6 +11,7 @@ import { DialogButton } from "../ui/dialog-button.tsx";
 import { Card, EmptyState } from "../ui/layout.tsx";
 import { RequestErrors, Timestamp } from "../volume/shared.tsx";
 import { RestoreDialog, type RestoreKind } from "./restore-dialog.tsx";
+import { RestoreFromDialog } from "./restore-from-dialog.tsx";
 import { getBackupSlot, VerifyBackup } from "./run-actions.tsx";
 import { BackupSettingsDialog } from "./settings-dialog.tsx";
 
@@ -80,6 +81,7 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
         <td>
           {backup.Snapshots.map(({ Volume = "dump" }) => Volume).join(", ")}
           {slot !== undefined && <span className="cell-note">replica {slot}</span>}
+          {backup.Hostnames && <span className="cell-note">only on {backup.Hostnames.join(", ")}</span>}
         </td>
         {mayRestore && (
           <td className="actions">
@@ -111,8 +113,20 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
     Contents: "2fr",
     ...(mayRestore && { Actions: "14.5rem" }),
   };
+  const actions = (
+    <>
+      <DialogButton
+        label="Use another service's backup"
+        stack={service.stack}
+        renderDialog={(onClose) => (
+          <RestoreFromDialog service={service} target={Target} getKind={getKind} onClose={onClose} />
+        )}
+      />
+      <SettingsButton service={service} label="Backup settings" />
+    </>
+  );
   return (
-    <Card title="Backups" actions={<SettingsButton service={service} label="Backup settings" />}>
+    <Card title="Backups" actions={actions}>
       <DetailList
         details={{
           Target,

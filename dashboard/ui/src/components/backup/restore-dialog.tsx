@@ -34,9 +34,11 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
   );
   const backup = backups.find(({ ID }) => ID === backupId);
   const slot = backup && getBackupSlot(service, backup);
+  const from = backup?.Service === service.name ? undefined : backup?.Service;
   const path = `/skein/v1/services/${service.id}/${kind}`;
   const request: RunRequest = {
     Backup: backupId,
+    ...(from !== undefined && { From: from }),
     ...(slot !== undefined && { Slot: slot }),
     ...(nodeId !== "" && { Node: nodeId }),
   };
@@ -58,6 +60,7 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
       command={formatCommand(
         isRecovery ? "service recover --from-backup --backup" : "backup restore --backup",
         backupId,
+        from !== undefined && `--from=${from}`,
         slot !== undefined && `--slot=${slot}`,
         isRecovery && plan && `--node=${plan.Hostname}`,
         service.name,

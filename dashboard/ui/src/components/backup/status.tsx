@@ -14,6 +14,7 @@ const conditions: Readonly<Record<BackupCondition, readonly [Tone, string]>> = {
   "wrong-repository": ["bad", "check the target"],
   delayed: ["bad", "delayed"],
   "prune-failed": ["busy", "prune failed"],
+  local: ["busy", "on local disk"],
 };
 
 function getBackupState({ Condition, Problems, Suspended, LastGoodAt }: BackupStatus): readonly [Tone, string] {

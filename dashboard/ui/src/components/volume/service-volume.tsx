@@ -62,7 +62,7 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
         <RunBanners runs={shownRuns} problems={status?.Problems ?? []} />
         {hasProblems && (
           <Banner
-            tone={status.Condition === "prune-failed" ? "busy" : "bad"}
+            tone={status.Condition === "prune-failed" || status.Condition === "local" ? "busy" : "bad"}
             icon={TriangleAlert}
             title="The backups need attention"
           >
