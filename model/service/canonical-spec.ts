@@ -16,6 +16,18 @@ export function producesSameTasks(before: ServiceSpec, after: ServiceSpec): bool
   return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
 }
 
+/**
+ * Returns `after` with the container settings of `before`, if the specs differ only in placement and ports. The planner
+ * compares task specs literally, so another spelling of the same settings would restart the tasks.
+ */
+export function keepEquivalentContainerSettings(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
+  const { Placement: _, ...settings } = before.TaskTemplate;
+  const { Placement, ContainerSpec } = after.TaskTemplate;
+  const kept = { ...after, TaskTemplate: { ...settings, ...(Placement && { Placement }) } };
+  const isUnpinned = isUnpinnedFormOf(ContainerSpec.Image, settings.ContainerSpec.Image);
+  return !isUnpinned && producesSameTasks(kept, after) ? kept : after;
+}
+
 /** Returns whether `image` is the same reference as `pinned`, but without the digest. */
 export function isUnpinnedFormOf(image: string, pinned: string): boolean {
   const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
@@ -81,11 +93,13 @@ function normalizeContainerSpec(spec: ContainerSpec): object {
   const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;
   return {
     StopGracePeriod: toNanos(times.stopGraceMs),
+    Isolation: "default",
     ...spec,
     // If an environment variable is set twice, the last value wins. The sort is stable, so duplicate names keep their
     // order.
     Env: Env.toSorted((left, right) => compare(getEnvName(left), getEnvName(right))),
-    Mounts: sortList(Mounts),
+    // `Consistency` has no effect on Linux, and Docker Swarm does not store it.
+    Mounts: sortList(Mounts?.map((mount) => ({ ...mount, Consistency: undefined }))),
     Secrets: sortList(Secrets),
     Configs: sortList(Configs?.map((config) => ({ ...config, Runtime: config.Runtime !== undefined }))),
     CapabilityAdd: sortList(CapabilityAdd),

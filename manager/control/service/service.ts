@@ -12,7 +12,11 @@ import { isHostOrNoneNetwork, lacksLocalNetworkSupport } from "../../../model/ne
 import { getHostname } from "../../../model/node/description.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
-import { isSameSpec, producesSameTasks } from "../../../model/service/canonical-spec.ts";
+import {
+  isSameSpec,
+  keepEquivalentContainerSettings,
+  producesSameTasks,
+} from "../../../model/service/canonical-spec.ts";
 import {
   bindAuthToRegistry,
   isSameRegistry,
@@ -164,7 +168,9 @@ function replaceSpec(
   }
   const keepsTasks = compareSpecsSafely(producesSameTasks, service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
-  const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
+  const spec = keepsTasks
+    ? withTaskFieldsFrom(service.spec, requested)
+    : keepContainerSettings(service.spec, requested);
   const specVersion = keepsTasks ? service.specVersion : getNextSpecVersion(draft, service);
   // A new update cancels any running update.
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
@@ -200,6 +206,15 @@ function compareSpecsSafely(
     return isAlike(before, after);
   } catch {
     return false;
+  }
+}
+
+/** Like `compareSpecsSafely`, tolerates an invalid stored spec. */
+function keepContainerSettings(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
+  try {
+    return keepEquivalentContainerSettings(before, after);
+  } catch {
+    return after;
   }
 }
 
