@@ -227,3 +227,17 @@ test("returns an error with a hint when there is no leader", async () => {
   });
   expect(endpoint.engine.requests.filter((request) => request.startsWith("POST"))).toEqual([]);
 });
+
+test.each([
+  ["Docker Swarm has a network of the same name", { Name: "shop", Scope: "swarm" }, "shop"],
+  ["it is given by its name on the engine", { Name: "shop_abc", Labels: { "skein.network": "abc" } }, "abc"],
+])("joins Skein's network during a takeover when %s", async (_, network, Target) => {
+  endpoint.engine.networks.push({ Id: "f".repeat(64), ...network });
+  const requests: unknown[] = [];
+  endpoint.node.onAttach = (request) => {
+    requests.push(request);
+    return place;
+  };
+  await run({ Image: "busybox", HostConfig: { NetworkMode: network.Name } });
+  expect(requests).toMatchObject([{ Networks: [{ Target }] }]);
+});

@@ -18,7 +18,7 @@ import { rejectUnsupportedFields, supportsMultipleNetworks, withLegacyMacAddress
 import { readJson } from "../../http/body.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
-import { getSwarmId, isSwarmNetwork } from "../../network/lookup.ts";
+import { getSwarmId, isDockerSwarmNetwork, isSwarmNetwork } from "../../network/lookup.ts";
 import { formatPortsLabel, parseBindings, portsLabel } from "../../standalone/port-bindings.ts";
 
 /** Routes that create standalone containers, optionally on swarm networks, and exec sessions. */
@@ -102,7 +102,11 @@ export async function findSwarmTargets(
       // A short name such as "db" may have matched an engine network's ID prefix by chance, so look up the name in the
       // swarm.
       if (!isNameMatch && network.length < shortIdLength) return [[network, network]];
+      // During a takeover, Docker Swarm still has a network with the same name as Skein's network.
+      if (isNameMatch && isDockerSwarmNetwork(local.value)) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
+      // Only the engine knows the name NAME_ID, which it uses if the plain name is taken.
+      if (network.endsWith(`_${getSwarmId(local.value)}`)) return [[network, getSwarmId(local.value)]];
       // If the user gave a name, look up the name rather than the ID in the swarm. The engine removes a network
       // slightly later than the swarm does, so the name may already belong to a new swarm network.
       return [[network, isNameMatch ? network : getSwarmId(local.value)]];
