@@ -361,6 +361,8 @@ export interface Explanation {
   readonly Update?: UpdateStatus;
   /** Absent if the service has no operation in progress. */
   readonly Operations?: readonly ServiceOperation[];
+  /** One message for each slot that the restart policy leaves empty. Absent if there is no such slot. */
+  readonly RestartLimits?: readonly string[];
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no HTTP routes. */
   readonly Routes?: readonly RouteSummary[];

@@ -39,6 +39,11 @@ export const explain = command({
       for (const { Message } of response.Operations) terminal.printLine(escapeLine(`  ${Message}`));
       terminal.printLine("");
     }
+    if (isTable && response.RestartLimits !== undefined) {
+      for (const message of response.RestartLimits) terminal.printLine(escapeLine(message));
+      terminal.printLine(escapeLine(`To try again, run: skein service restart ${response.ServiceName}`));
+      terminal.printLine("");
+    }
     printList(terminal, buildExplanationListing(response), values);
     if (isTable && response.Routes !== undefined) printRoutes(terminal, response.Routes);
     return 0;

@@ -3,8 +3,10 @@ import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
@@ -138,6 +140,23 @@ function getError({ status, restart }: Task): string {
 function suggestCommand({ status, away }: Task): string {
   if (status.state === "pending") return "explain";
   return status.state === "rejected" || away !== undefined ? "ps --no-trunc" : "logs";
+}
+
+/** Describes each slot that stays empty because of the restart policy, and names the setting. */
+export function describeRestartLimits(view: View, service: Service): readonly string[] {
+  const { spec } = getServingService(service);
+  if (isStopped(spec) || getMode(spec.Mode).kind.endsWith("job")) return [];
+  const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
+  return findExhaustedTasks(view, service, tasks).map((task) => {
+    const { Condition, MaxAttempts } = task.spec.RestartPolicy ?? {};
+    const node = task.nodeId && view.node(task.nodeId);
+    const subject = task.slot > 0 ? `slot ${task.slot}` : `the task on ${node ? getHostname(node) : task.nodeId}`;
+    const limit =
+      Condition === "none"
+        ? "its restart condition is none"
+        : `it has reached its restart limit (max_attempts: ${MaxAttempts})`;
+    return `${subject} is not restarted, because ${limit}: ${task.status.error ?? "the task exited"}`;
+  });
 }
 
 /**

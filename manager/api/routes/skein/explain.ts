@@ -6,6 +6,7 @@ import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { convertUpdate } from "../../convert/service.ts";
 import { summarizeRoutes } from "../../ingress/summary.ts";
+import { describeRestartLimits } from "../../overview/task-problem.ts";
 import { findService } from "../../rows.ts";
 
 /**
@@ -22,11 +23,13 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   const Routes = summarizeRoutes(manager.view(), [service], manager.now());
   const Update = isHeld(service) ? convertUpdate(service) : undefined;
   const Operations = describeOperations(manager.view(), service);
+  const RestartLimits = describeRestartLimits(manager.view(), service);
   const explanation: answer.Explanation = {
     ServiceID: service.id,
     ServiceName: service.spec.Name,
     ...(Update !== undefined && { Update }),
     ...(Operations.length > 0 && { Operations }),
+    ...(RestartLimits.length > 0 && { RestartLimits }),
     Nodes,
     ...(Routes.length > 0 && { Routes }),
   };
