@@ -52,7 +52,10 @@ export function startSession(
       if (isFound) return resolve({ process: child, exitCode, readStderr });
       const isDisconnected = (await exitCode) === disconnectedExitCode;
       const output = summarizeOutput(`${text}\n${readStderr()}`);
-      const reason = `the host did not run the command (${output || "no output"}). The user needs a login shell`;
+      // csh and tcsh cannot parse a newline inside quotes.
+      const reason = /Unmatched '/.test(readStderr())
+        ? "the login shell is csh or tcsh, which is not supported. Log in as a user whose shell is sh, bash, zsh or fish"
+        : `the host did not run the command (${output || "no output"}). The user needs a login shell`;
       reject(isDisconnected ? toDisconnectError(address, output) : new SshError(address, "no-session", reason));
     });
   });
