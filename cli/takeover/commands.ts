@@ -1,32 +1,29 @@
+import { ApiError } from "../api/client.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, durationFlag, type FlagValues } from "../flag.ts";
 import { checkInstallation, checkNewNode, throwIfProblems } from "../machine/checks.ts";
+import { listNodes } from "../machine/cluster.ts";
 import { inspectHosts } from "../machine/facts.ts";
 import { createHostFactory, passwordStdinFlag } from "../machine/host.ts";
 import { installSkein } from "../machine/install.ts";
 import { withLock } from "../machine/lock.ts";
 import { createNodeApi } from "../machine/node-api.ts";
 import { findPackages, packageFlag } from "../machine/package.ts";
-import { createSession, runForAllItems, runWithErrorHint } from "../machine/session.ts";
+import { createSession, getCliMessage, runForAllItems, runWithErrorHint } from "../machine/session.ts";
 import { formatSshUrl, parseSshAddress, skeinSocket } from "../ssh/address.ts";
 import { createEngineApi } from "./engine-api.ts";
 import { checkNetwork, createCluster, importObjects, type ServiceCreator } from "./import.ts";
+import { describeLostNodes, lostManagerAdvice } from "./nodes.ts";
 import { createPlan, ports } from "./plan.ts";
+import { rejectUnrecordedTakeover } from "./preflight.ts";
 import { formatPlan } from "./report.ts";
 import { archivePath } from "./scripts.ts";
 import { removeSecretReader } from "./secrets.ts";
+import { reportResult } from "./start-services.ts";
 import { readState, type TakeoverState, writeState } from "./state.ts";
-import {
-  discardOutdatedState,
-  getFinishSteps,
-  getStartSteps,
-  getSwitchBackSteps,
-  readSwarmSnapshot,
-  saveSkeinState,
-  saveSwarmState,
-} from "./steps.ts";
+import { getFinishSteps, moveToSkein, readSwarmSnapshot, returnToSwarm, saveSwarmState } from "./steps.ts";
 import { findContainer } from "./switch.ts";
 import { connectMembers, identifyMember, type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
 
@@ -54,7 +51,7 @@ export const plan = command({
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
     const { phase } = takeover.state;
-    if (phase !== "swarm") throw new CliError(describePhase(phase));
+    if (phase !== "swarm") throw new CliError(describePhase(phase, names));
     await inspect(context, takeover, values);
     context.terminal.printLine(
       "Found no problems. To move the Swarm, run `skein takeover start` with the same arguments.",
@@ -68,7 +65,7 @@ export const start = command({
   summary: "Move a Docker Swarm to Skein",
   about:
     "Install Skein on the nodes of a Docker Swarm, and copy the nodes, networks, secrets, configs and services. Then stop all services in Swarm, and start them in Skein " +
-    "on the nodes that have their data. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again with the same manager.",
+    "on the nodes where they ran. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again.",
   examples: [
     ["skein takeover start root@203.0.113.1", "Move a Swarm to Skein through one of its managers"],
     ["skein takeover start --with-registry-auth admin@m1", "Also store your registry credentials for private images"],
@@ -80,20 +77,14 @@ export const start = command({
   },
   arguments: { min: 1 },
   run: async (context, values, names) => {
-    const takeover = await connect(context, values, names);
-    await runWithLock(takeover, "start", async () => {
-      await discardOutdatedState(takeover);
-      const { phase } = takeover.state;
-      if (phase === "finishing" || phase === "finished") throw new CliError(describePhase(phase));
-      if (phase === "skein") return;
-      const preparationSteps = phase === "swarm" ? await getPreparationSteps(context, takeover, values) : [];
-      const getHint = (): string =>
-        takeover.state.phase === "swarm"
-          ? "The services are still running in Swarm. Fix the problem, and run the command again."
-          : describePhase(takeover.state.phase);
-      await runWithErrorHint(getHint, () => runSteps(takeover, [...preparationSteps, ...getStartSteps(takeover)]));
+    const takeover = await runWithAdvice(context, values, names, async (takeover) => {
+      await runWithLock(takeover, "start", async () => {
+        if (takeover.state.phase === "skein") return;
+        await moveToSkein(takeover, () => getPreparationSteps(context, takeover, values));
+      });
     });
-    context.terminal.printLine(describePhase("skein"));
+    await reportResult(takeover, "Skein");
+    context.terminal.printLine(describeNextCommands("skein", names));
     context.terminal.printLine(
       `To list the services, run: skein -H ${formatSshUrl(takeover.manager.host.address)} service ls`,
     );
@@ -114,20 +105,15 @@ export const back = command({
   flags: { ...loginFlags, ...timeoutFlags },
   arguments: { min: 1 },
   run: async (context, values, names) => {
-    const takeover = await connect(context, values, names);
-    await runWithLock(takeover, "back", async () => {
-      const { phase } = takeover.state;
-      if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
-      if (phase === "swarm") return await removeSecretReader(takeover);
-      await saveSkeinState(takeover);
-      await runWithErrorHint(
-        () => describePhase("returning"),
-        () => runSteps(takeover, getSwitchBackSteps(takeover)),
-      );
+    const takeover = await runWithAdvice(context, values, names, async (takeover) => {
+      await runWithLock(takeover, "back", async () => {
+        await removeSecretReader(takeover);
+        if (takeover.state.phase !== "swarm") await returnToSwarm(takeover);
+      });
     });
-    context.terminal.printLine(
-      "The services are running in Swarm. Skein stays installed, and its services are stopped.",
-    );
+    if (!takeover.hasState) throw new CliError(describePhase("swarm", names));
+    await reportResult(takeover, "Swarm");
+    context.terminal.printLine("Skein stays installed, and its services are stopped.");
     return 0;
   },
 });
@@ -149,18 +135,19 @@ export const finish = command({
       // Hold the lock only while recording that the takeover is being finished. The lock cannot be held longer, because
       // it is stored in Docker Swarm, which the later steps remove.
       await runWithLock(takeover, "finish", async () => {
-        if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase));
+        if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase, names));
         const container = await findContainer(takeover, (side) => side === "Swarm");
         if (container !== undefined)
           throw new CliError(
             `${container}. Finishing the takeover would remove that container. Move that service to Skein, and remove it from Swarm`,
           );
-        await takeover.save({ phase: "finishing" });
+        const nodes = takeover.members.map(({ id, host }) => [id, { ssh: host.name, isActive: false }]);
+        await takeover.save({ phase: "finishing", nodes: Object.fromEntries(nodes) });
       });
     }
     if (takeover.state.phase === "finishing")
       await runWithErrorHint(
-        () => describePhase("finishing"),
+        () => describePhase("finishing", names),
         () => runSteps(takeover, getFinishSteps(takeover)),
       );
     context.terminal.printLine(
@@ -170,19 +157,69 @@ export const finish = command({
   },
 });
 
-function describePhase(phase: TakeoverState["phase"]): string {
-  const choice =
-    "Run `skein takeover start` to move the services to Skein, or `skein takeover back` to return them to Swarm.";
-  return {
-    swarm:
-      "Either the services are running in Swarm, or the takeover was started with another manager. Specify the manager that `skein takeover start` used.",
-    starting: `The switch to Skein is incomplete, and services may be down. ${choice}`,
-    returning: `The return to Swarm is incomplete, and services may be down. ${choice}`,
-    skein:
-      "The services are running in Skein. Run `skein takeover finish` to remove Swarm, or `skein takeover back` to return to Swarm.",
-    finishing: "Swarm is being removed. Run `skein takeover finish` to complete the removal.",
+type Phase = TakeoverState["phase"];
+
+function describePhase(phase: Phase, names: readonly string[]): string {
+  const status = {
+    swarm: "The services are running in Swarm.",
+    starting: "The switch to Skein is incomplete, and services may be down.",
+    returning: "The return to Swarm is incomplete, and services may be down.",
+    skein: "The services are running in Skein.",
+    finishing: "Swarm is being removed.",
     finished: "The takeover is finished, and Swarm has been removed.",
   }[phase];
+  return `${status} ${describeNextCommands(phase, names)}`.trimEnd();
+}
+
+function describeNextCommands(phase: Phase, names: readonly string[]): string {
+  const [start, back, finish] = ["start", "back", "finish"].map(
+    (name) => `\`skein takeover ${name} ${names.join(" ")}\``,
+  );
+  return {
+    swarm: `Run ${start} with your options to move them to Skein.`,
+    starting: `Run ${start} to continue, or ${back} to return to Swarm.`,
+    returning: `Run ${back} to continue, or ${start} to move the services to Skein.`,
+    skein: `Run ${back} to return to Swarm, or ${finish} to remove Swarm.`,
+    finishing: `Run ${finish} to complete the removal.`,
+    finished: "",
+  }[phase];
+}
+
+/** Connects and runs `work`. After an error or Ctrl-C, reports where the services are, and how to continue. */
+async function runWithAdvice(
+  context: Context,
+  values: ConnectFlags,
+  names: readonly string[],
+  work: (takeover: Connection) => Promise<void>,
+): Promise<Connection> {
+  let getPhase: (() => Phase) | undefined;
+  const getAdvice = (): string =>
+    getPhase === undefined
+      ? "If this manager is down, start it, or specify another Swarm manager as the first argument."
+      : describePhase(getPhase(), names);
+  // Print at once, because the process exits shortly after Ctrl-C, even if a remote command is still running.
+  const onInterrupt = (): void =>
+    context.terminal.warn(`\nInterrupted. ${getPhase === undefined ? "Nothing was changed." : getAdvice()}\n`);
+  context.signal.addEventListener("abort", onInterrupt);
+  try {
+    return await runWithErrorHint(getAdvice, async () => {
+      const takeover = await connect(context, values, names, (phase) => {
+        getPhase = () => phase;
+      });
+      getPhase = () => takeover.state.phase;
+      await work(takeover).catch((error: unknown) => explainFailure(takeover, error));
+      return takeover;
+    });
+  } finally {
+    context.signal.removeEventListener("abort", onInterrupt);
+  }
+}
+
+/** Rethrows the error with the advice for any node that has failed in the meantime. */
+async function explainFailure({ swarm }: Takeover, error: unknown): Promise<never> {
+  const message = getCliMessage(error);
+  const advice = await listNodes(swarm).then(describeLostNodes, () => [lostManagerAdvice]);
+  throw new CliError([message, ...advice.filter((line) => !message.includes(line))].join("\n"));
 }
 
 function isSwarmRemoved({ phase }: TakeoverState): boolean {
@@ -196,28 +233,46 @@ interface Connection extends Takeover {
   confirmLock: () => Promise<void>;
 }
 
+interface ConnectFlags {
+  readonly "password-stdin": boolean | undefined;
+  readonly timeout?: number | undefined;
+}
+
 async function connect(
   context: Context,
-  values: { readonly "password-stdin": boolean | undefined; readonly timeout?: number | undefined },
+  values: ConnectFlags,
   [first = "", ...others]: readonly string[],
+  onPhaseRead: (phase: Phase) => void = () => undefined,
 ): Promise<Connection> {
   const createHost = createHostFactory(context, { passwordStdin: values["password-stdin"] });
   const host = createHost(parseSshAddress(first));
-  const hosts = [host, ...others.map(parseSshAddress).map(createHost)] as const;
-  const stored = await readState(host);
+  const otherHosts = others.map(parseSshAddress).map(createHost);
+  const session = createSession(context);
+  const manager = await identifyMember(host);
+  const local = await readState(host, undefined).catch(getCliMessage);
+  // While the Swarm is being removed, it may have no quorum, and only the file can be read.
+  const stored =
+    typeof local === "object" && isSwarmRemoved(local)
+      ? local
+      : await readState(host, manager.isManager ? manager.engine : undefined).catch((error: unknown) => {
+          throw error instanceof ApiError ? new CliError(`${error.message}\n${lostManagerAdvice}`) : error;
+        });
+  if (stored === undefined && manager.isManager) await rejectUnrecordedTakeover(manager.engine);
+  onPhaseRead(stored?.phase ?? "swarm");
   const listRemainingMembers = async ({ nodes, phase }: TakeoverState): Promise<readonly [Member, ...Member[]]> => {
     const addresses = phase === "finished" ? [] : Object.values(nodes).map(({ ssh }) => ssh);
-    const [manager, all] = await Promise.all([
-      identifyMember(host),
-      Promise.all(addresses.map(parseSshAddress).map(createHost).map(identifyMember)),
-    ]);
-    return [manager, ...all.filter(({ id }) => id !== manager.id && Object.hasOwn(nodes, id))];
+    const hosts = addresses.map(parseSshAddress).map(createHost);
+    const all = await Promise.all(hosts.map((other) => identifyMember(other).catch(getCliMessage)));
+    for (const failure of all.filter((member) => typeof member === "string"))
+      session.log(`Warning: ${failure}. When that host is back, run \`docker swarm leave --force\` on it`);
+    const reached = all.filter((member) => typeof member !== "string");
+    return [manager, ...reached.filter(({ id }) => id !== manager.id && Object.hasOwn(nodes, id))];
   };
   const members = await (stored !== undefined && isSwarmRemoved(stored)
     ? listRemainingMembers(stored)
-    : connectMembers(hosts, stored, createHost));
+    : connectMembers(manager, otherHosts, stored, createHost));
   const takeover: Connection = {
-    session: createSession(context),
+    session,
     members,
     manager: members[0],
     swarm: createEngineApi(host),
@@ -227,8 +282,7 @@ async function connect(
     hasState: stored !== undefined,
     confirmLock: async () => undefined,
     save: async (change) => {
-      await writeState(host, { ...takeover.state, ...change });
-      takeover.state = { ...takeover.state, ...change };
+      takeover.state = await writeState(host, takeover.swarm, { ...takeover.state, ...change });
     },
   };
   return takeover;
@@ -239,9 +293,13 @@ async function connect(
  * both clusters.
  */
 async function runWithLock(takeover: Connection, name: string, work: () => Promise<void>): Promise<void> {
-  if (isSwarmRemoved(takeover.state)) throw new CliError(describePhase(takeover.state.phase));
+  const rejectRemovedSwarm = (): void => {
+    if (isSwarmRemoved(takeover.state)) throw new CliError(`\`skein takeover ${name}\` is no longer possible`);
+  };
+  rejectRemovedSwarm();
   await withLock(takeover.session, takeover.swarm, `takeover ${name}`, async (lock) => {
-    takeover.state = (await readState(takeover.manager.host)) ?? takeover.state;
+    takeover.state = (await readState(takeover.manager.host, takeover.swarm)) ?? takeover.state;
+    if (name !== "finish") rejectRemovedSwarm();
     takeover.confirmLock = () => lock.confirm();
     await work();
   });
@@ -263,7 +321,7 @@ async function inspect(context: Context, takeover: Connection, values: FlagValue
     if (facts.nodeId === "")
       return checkNewNode({ ...machine, facts: { ...facts, isInDockerSwarm: false } }, neededPorts);
     if (takeover.hasState) return [];
-    return `${host.name}: the host is already a Skein node. Specify the manager that you started the takeover with, or run \`skein swarm leave\` on the host`;
+    return `${host.name}: the host is already a Skein node. If it runs no services that you need, run \`skein swarm leave --force\` on the host`;
   });
   throwIfProblems([
     ...plan.problems,
@@ -286,7 +344,10 @@ async function getPreparationSteps(
     const registryAuth = values["with-registry-auth"]
       ? await getRegistryAuthHeader(Image, context.environment)
       : undefined;
-    return await createEngineApi(takeover.manager.host, skeinSocket, registryAuth).post("/services/create", spec);
+    return await createEngineApi(takeover.manager.host, { socket: skeinSocket, registryAuth }).post(
+      "/services/create",
+      spec,
+    );
   };
   const nodes = takeover.members.map(({ id, host }) => {
     const isActive = snapshot.nodes.some(({ ID, Spec }) => ID === id && Spec.Availability === "active");

@@ -52,10 +52,12 @@ export async function createCluster(takeover: Takeover, { cluster, nodes }: Snap
     await updateNode(skein, ids[member.id] ?? "", (current) => ({ ...current, ...spec, Labels, Availability }));
   }
   await waitFor(session, "the nodes", joinTimeoutMs, async () => {
-    const node = (await listNodes(skein)).find((node) => describeHealthProblem(node) !== undefined);
+    // Skein may still list a node that has left the Swarm since an earlier attempt.
+    const joined = (await listNodes(skein)).filter(({ ID }) => Object.values(ids).includes(ID));
+    const node = joined.find((node) => describeHealthProblem(node) !== undefined);
     return node && `${getNodeName(node)} is ${describeHealthProblem(node)}`;
   });
-  await takeover.save({ ids });
+  await takeover.save({ ids: { ...takeover.state.ids, ...ids } });
 }
 
 function formatAddress(address: Member["address"]): string {
@@ -66,9 +68,12 @@ function formatAddress(address: Member["address"]): string {
  * Throws if the nodes cannot reach each other on Skein's ports. Without this check, a firewall could cause an outage
  * later in the takeover.
  */
-export async function checkNetwork({ skein }: Takeover): Promise<void> {
-  const { Findings } = await skein.post<DoctorReport>("/skein/v1/doctor", { Nodes: [] });
-  const errors = Findings.filter(({ Severity, To }) => Severity === "error" && To !== undefined);
+export async function checkNetwork({ skein, members, state }: Takeover): Promise<void> {
+  const Nodes = members.flatMap(({ id }) => state.ids[id] ?? []);
+  const { Findings } = await skein.post<DoctorReport>("/skein/v1/doctor", { Nodes });
+  const errors = Findings.filter(
+    ({ Severity, To }) => Severity === "error" && members.some(({ hostname }) => hostname === To),
+  );
   const lines = errors.map(({ Node, To, Cause, Remedy }) => `${Node} → ${To}: ${Cause}; ${Remedy}`);
   if (lines.length > 0) throw new CliError(`the nodes cannot reach each other:\n${lines.join("\n")}`);
 }
@@ -89,8 +94,11 @@ export async function importObjects(
   const ids = { ...takeover.state.ids };
   const contents = await readSecrets(takeover, snapshot.secrets);
   const names = new Set(plan.services.map(({ spec }) => spec.Name));
-  for (const { ID, Spec } of await skein.get<readonly Service[]>("/services"))
-    if (names.has(Spec.Name)) await skein.delete(`/services/${ID}`);
+  for (const { ID, Spec } of await skein.get<readonly Service[]>("/services")) {
+    const isRemoved = !names.has(Spec.Name) && takeover.state.services.some(({ spec }) => spec.Name === Spec.Name);
+    if (names.has(Spec.Name) || isRemoved) await skein.delete(`/services/${ID}`);
+    if (isRemoved) session.log(`Removed service ${Spec.Name} from Skein, because it was removed from Swarm`);
+  }
 
   const networks = await skein.get<readonly Network[]>("/networks");
   // The predefined networks have the same names in Skein.

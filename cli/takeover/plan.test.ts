@@ -3,16 +3,10 @@ import type { Network, Node, SecretOrConfig, Service, Task } from "../../model/a
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { createPlan } from "./plan.ts";
+import { getNextScalingStep } from "./progress.ts";
+import { applyScalingStep, getScalingSteps } from "./scaling.ts";
 import type { Snapshot } from "./snapshot.ts";
-import {
-  applyScalingStep,
-  getScalingSteps,
-  toServiceRecord,
-  toStoppedSkeinSpec,
-  toStoppedSwarmSpec,
-  translateSpec,
-} from "./specs.ts";
-import { getNextScalingStep } from "./switch.ts";
+import { toServiceRecord, toStoppedSkeinSpec, toStoppedSwarmSpec, translateSpec } from "./specs.ts";
 
 const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 
@@ -119,9 +113,10 @@ describe("createPlan", () => {
 
 describe("stages", () => {
   it.each([
-    [undefined, 2, "a-", "2:any"],
+    [undefined, 2, "a-", "1:a 2:any"],
+    [undefined, 5, "abcbc", "4:bc 5:abc"],
     ["data", 1, "b", "1:b"],
-    ["data", 3, "aba", "3:ab"],
+    ["data", 3, "aba", "2:a 3:ab"],
     ["data-{{.Task.Slot}}", 2, "bb", "2:b"],
     ["data-{{.Task.Slot}}", 3, "cab", "1:c 2:ca 3:cab"],
     ["data-{{.Task.Slot}}", 3, "aba", undefined],
@@ -137,13 +132,15 @@ describe("stages", () => {
 
   it("adds a replica only after the previous replica has been assigned to a node", () => {
     const record = toServiceRecord(createService(2, "data"), createTasks("ba"));
+    const getNext = (Spec: ServiceSpec, tasks: readonly Task[]) =>
+      getNextScalingStep({ record, service: { ...createService(2), Spec }, tasks });
     const stage = { replicas: 1, nodes: ["b"] };
-    expect(getNextScalingStep(record, toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
-    const first = applyScalingStep(record.spec, stage, ["a", "b", "c"]);
+    expect(getNext(toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
+    const first = applyScalingStep(record.spec, stage, { nodeIds: ["a", "b", "c"], takesPorts: false });
     expect(first.TaskTemplate.Placement?.Constraints).toEqual(["node.id!=a", "node.id!=c"]);
-    expect(getNextScalingStep(record, first, [])).toBeUndefined();
-    expect(getNextScalingStep(record, first, createTasks("b"))).toEqual({ replicas: 2, nodes: ["b", "a"] });
-    expect(getNextScalingStep(record, record.spec, createTasks("b"))).toBeUndefined();
+    expect(getNext(first, [])).toBeUndefined();
+    expect(getNext(first, createTasks("b"))).toEqual({ replicas: 2, nodes: ["b", "a"] });
+    expect(getNext(record.spec, createTasks("b"))).toBeUndefined();
   });
 });
 

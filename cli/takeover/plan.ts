@@ -8,9 +8,11 @@ import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { findSpecError } from "../compose/convert/validate-spec.ts";
 import { prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
+import { describeLostNode } from "./nodes.ts";
+import { getScalingSteps } from "./scaling.ts";
 import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import {
-  getScalingSteps,
+  hasRestartLimit,
   isActive,
   isEngineSocket,
   isJob,
@@ -107,7 +109,7 @@ function checkNodes({ nodes, tasks, cluster }: Snapshot): readonly string[] {
       const state = describeHealthProblem(node);
       const hasTasks = tasks.some((task) => task.NodeID === node.ID && isActive(task));
       return withName(`node ${getNodeName(node)}`, [
-        state !== undefined && `the node is ${state}. Repair it, or remove it with \`docker node rm\``,
+        state !== undefined && describeLostNode(node, `the node is ${state}`),
         node.Spec.Availability !== "active" &&
           hasTasks &&
           `its tasks would not be able to restart, because its availability is ${node.Spec.Availability}. Make the node active, or drain it and wait`,
@@ -210,7 +212,7 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
       .filter(({ NetworkSettings }) => Object.keys(NetworkSettings?.Networks ?? {}).some((name) => overlays.has(name)))
       .map(
         ({ Names }) =>
-          `container ${Names[0]?.slice(1)} on ${getNodeName(node)}: it stays on Swarm's network, and cannot reach the services. Recreate the container using Skein`,
+          `container ${Names[0]?.slice(1)} on ${getNodeName(node)}: it stays on Swarm's network, and cannot reach the services. After \`skein takeover start\`, recreate the container through Skein's socket`,
       ),
   );
   return [
@@ -228,6 +230,9 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
         isJob(spec) && "the job is imported as a stopped service, so that it does not run again",
         running < (spec.Mode.Replicated?.Replicas ?? 0) &&
           `only ${running} of ${spec.Mode.Replicated?.Replicas} replicas are running`,
+        running > 0 &&
+          hasRestartLimit(spec) &&
+          "if it reaches its restart limit while the other services start, the takeover restarts it",
         spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Source }) => isEngineSocket(Source)) &&
           "it mounts the Docker socket, and will get Skein's socket instead",
       ]),

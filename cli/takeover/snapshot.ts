@@ -2,8 +2,10 @@ import { parseSubnet, type Subnet } from "../../base/ip/ipv4.ts";
 import type { Cluster, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import { lockName } from "../machine/lock.ts";
 import type { NodeApi } from "../machine/node-api.ts";
+import { stateConfigPrefix } from "./state.ts";
 
 /** An entry of Docker Engine's container list. */
 export interface Container {
@@ -44,7 +46,9 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
   );
   // Services refer to the predefined networks by IDs that do not appear in the network list.
   const listedNetworkIds = new Set(networks.map(({ Id }) => Id));
-  const unlistedNetworkIds = new Set(services.flatMap(getNetworkIds).filter((id) => !listedNetworkIds.has(id)));
+  const unlistedNetworkIds = new Set(
+    services.flatMap(({ Spec }) => getNetworkIds(Spec)).filter((id) => !listedNetworkIds.has(id)),
+  );
   const predefinedNetworks: Network[] = [];
   for (const id of unlistedNetworkIds)
     predefinedNetworks.push({ ...(await swarm.get<Network>(`/networks/${id}`)), Id: id });
@@ -53,7 +57,7 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
     nodes,
     networks: [...networks.filter(({ Scope }) => Scope === "swarm"), ...predefinedNetworks],
     secrets,
-    configs: configs.filter(({ Spec }) => Spec.Name !== lockName),
+    configs: configs.filter(({ Spec }) => Spec.Name !== lockName && !Spec.Name.startsWith(stateConfigPrefix)),
     services: services.filter(({ Spec }) => Spec.Name !== secretReaderName),
     tasks,
     containers: new Map(containers),
@@ -87,6 +91,6 @@ export function listIpv4Subnets({ IPAM }: Network): readonly Subnet[] {
   return (IPAM.Config ?? []).flatMap(({ Subnet = "" }) => (isSubnet(Subnet) ? parseSubnet(Subnet) : []));
 }
 
-function getNetworkIds({ Spec }: Service): readonly string[] {
-  return (Spec.TaskTemplate.Networks ?? Spec.Networks ?? []).map(({ Target }) => Target);
+export function getNetworkIds({ TaskTemplate, Networks }: ServiceSpec): readonly string[] {
+  return (TaskTemplate.Networks ?? Networks ?? []).map(({ Target }) => Target);
 }

@@ -8,18 +8,20 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 /** A service as recorded in the takeover state. All IDs in it are Docker Swarm IDs. */
 export interface ServiceRecord {
   readonly spec: ServiceSpec;
-  /** The node of each replica that was running, by slot number. Empty unless the service is replicated. */
+  /** The node of each replica that was running, by slot number. A global service uses node IDs as keys. */
   readonly slots: Readonly<Record<string, string>>;
   /**
    * The number of tasks that were running. The move to the other orchestrator is complete when the same number of tasks
    * is running there.
    */
   readonly running: number;
+  /** The number of running tasks whose nodes have left the Swarm since. `slots` does not include these tasks. */
+  readonly lost?: number;
 }
 
 export function toServiceRecord({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
   const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
-  const slots = running.flatMap(({ Slot, NodeID }) => (Slot && NodeID ? [[`${Slot}`, NodeID] as const] : []));
+  const slots = running.flatMap(({ Slot, NodeID }) => (NodeID ? [[`${Slot || NodeID}`, NodeID] as const] : []));
   // Add the automatically assigned ports to the spec. They must stay the same, because clients already use them.
   const Ports = Endpoint.Ports ?? Spec.EndpointSpec?.Ports;
   return {
@@ -29,7 +31,7 @@ export function toServiceRecord({ ID, Spec, Endpoint }: Service, tasks: readonly
       TaskTemplate: { ...Spec.TaskTemplate, Placement: Spec.TaskTemplate.Placement ?? {} },
       ...(Ports !== undefined && { EndpointSpec: { ...Spec.EndpointSpec, Ports } }),
     },
-    slots: Spec.Mode.Replicated === undefined ? {} : Object.fromEntries(slots),
+    slots: isJob(Spec) ? {} : Object.fromEntries(slots),
     running: Math.min(running.length, Spec.Mode.Replicated?.Replicas ?? running.length),
   };
 }
@@ -47,69 +49,30 @@ export function isJob({ Mode }: ServiceSpec): boolean {
   return Mode.ReplicatedJob !== undefined || Mode.GlobalJob !== undefined;
 }
 
+/** Whether the orchestrator may leave a slot empty after its task has exited. */
+export function hasRestartLimit({ TaskTemplate }: ServiceSpec): boolean {
+  const { Condition = "any", MaxAttempts = 0 } = TaskTemplate.RestartPolicy ?? {};
+  return Condition !== "any" || MaxAttempts > 0;
+}
+
 export function isEngineSocket(path = ""): boolean {
   return /^(\/var)?\/run\/docker\.sock$/.test(path);
 }
 
 /** Whether the service's tasks depend on data that is stored on their nodes. */
-export function usesNodeLocalData({ TaskTemplate }: ServiceSpec): boolean {
+export function usesNodeLocalData({ TaskTemplate }: Pick<ServiceSpec, "TaskTemplate">): boolean {
   const mounts = TaskTemplate.ContainerSpec.Mounts ?? [];
   return hasNodeVolumes(TaskTemplate) || mounts.some(({ Type, Source }) => Type === "bind" && !isEngineSocket(Source));
 }
 
-/**
- * One scaling step: a replica count, and the nodes that may run the service's tasks after the step. If `nodes` is
- * undefined, all nodes are allowed.
- */
-export interface ScalingStep {
-  readonly replicas: number;
-  readonly nodes?: readonly string[];
+/** Whether the tasks write to their nodes. A replica that only reads bind mounts loses nothing on another node. */
+export function writesNodeLocalData({ TaskTemplate }: ServiceSpec): boolean {
+  const Mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).filter(({ Type, ReadOnly }) => Type !== "bind" || !ReadOnly);
+  return usesNodeLocalData({ TaskTemplate: { ...TaskTemplate, ContainerSpec: { Image: "", Mounts } } });
 }
 
-/**
- * Returns the scaling steps that put each replica back on its original node, or undefined if that is impossible.
- * Neither Swarm nor Skein can assign a replica slot to a node directly. However, both schedulers fill the lowest free
- * slot, and choose the node that has the fewest tasks of the service. Each step therefore controls the placement by
- * adding one replica and allowing one more node.
- */
-export function getScalingSteps({ spec, slots }: ServiceRecord): readonly ScalingStep[] | undefined {
-  const replicas = spec.Mode.Replicated?.Replicas ?? 0;
-  const nodesInSlotOrder = Object.values(slots);
-  const nodes = [...new Set(nodesInSlotOrder)];
-  if (replicas === 0 || !usesNodeLocalData(spec)) return [{ replicas }];
-  if (nodesInSlotOrder.length !== replicas) return undefined;
-  const hasPerSlotVolume = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) =>
-    Source?.includes(".Task.Slot"),
-  );
-  if (hasPerSlotVolume && Object.keys(slots).some((slot) => Number(slot) > replicas)) return undefined;
-  if (nodes.length === replicas)
-    return nodes.map((_, index) => ({ replicas: index + 1, nodes: nodes.slice(0, index + 1) }));
-  return hasPerSlotVolume && nodes.length > 1 ? undefined : [{ replicas, nodes }];
-}
-
-/**
- * Returns the service spec for one scaling step. Constraints cannot express "or", so the allowed nodes are selected by
- * excluding all other nodes.
- */
-export function applyScalingStep(
-  spec: ServiceSpec,
-  { replicas, nodes }: ScalingStep,
-  allNodes: readonly string[],
-): ServiceSpec {
-  const excludedNodeIds = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
-  const { Placement = {} } = spec.TaskTemplate;
-  const Constraints = [...(Placement.Constraints ?? []), ...excludedNodeIds.map((id) => `node.id!=${id}`)];
-  return {
-    ...spec,
-    Labels: { ...spec.Labels, [switchLabel]: "starting" },
-    ...(spec.Mode.Replicated !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
-    // Remove the placement preferences, because they would stop the scheduler from choosing the node with the fewest
-    // tasks.
-    TaskTemplate: {
-      ...spec.TaskTemplate,
-      Placement: nodes ? { ...Placement, Constraints, Preferences: [] } : Placement,
-    },
-  };
+export function hasPerSlotVolume({ TaskTemplate }: ServiceSpec): boolean {
+  return (TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) => Source?.includes(".Task.Slot"));
 }
 
 /**

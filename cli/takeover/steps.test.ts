@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { NodeApi } from "../machine/node-api.ts";
+import { prepareReturn } from "./preflight.ts";
 import { toStoppedSwarmSpec } from "./specs.ts";
 import type { TakeoverState } from "./state.ts";
-import { discardOutdatedState, saveSkeinState } from "./steps.ts";
+import { discardOutdatedState } from "./steps.ts";
 import type { Takeover } from "./takeover.ts";
 
 const spec: ServiceSpec = {
@@ -21,8 +22,13 @@ const spec: ServiceSpec = {
 function createApi(ids: readonly string[], Availability: string, Spec = spec): NodeApi {
   const Status = { State: "running", ContainerStatus: { ContainerID: "c" } };
   const responses: Readonly<Record<string, unknown>> = {
-    "/nodes": ids.map((ID) => ({ ID, Spec: { Availability } })),
-    "/services": [{ ID: "s", Spec }],
+    "/nodes": ids.map((ID) => ({
+      ID,
+      Spec: { Availability },
+      Status: { State: "ready" },
+      Description: { Hostname: ID },
+    })),
+    "/services": [{ ID: "s", Spec, Endpoint: {} }],
     "/tasks": [{ ServiceID: "s", Slot: 1, NodeID: ids[1], DesiredState: "running", Status }],
   };
   return { get: async (path) => responses[path] ?? [] } as NodeApi;
@@ -63,7 +69,7 @@ it.each([
   "rerunning `takeover back` locates the data again only if Skein is still active (availability %s)",
   async (skein, node) => {
     const takeover = createTakeover("returning", "pause", skein);
-    await saveSkeinState(takeover);
+    await prepareReturn(takeover);
     expect(takeover.state.services[0]?.slots).toEqual({ 1: node });
   },
 );
@@ -71,6 +77,6 @@ it.each([
 it("rejects `takeover back` when the data is on a node that is not active in Swarm", async () => {
   const takeover = createTakeover("skein", "pause", "active");
   await takeover.save({ nodes: { ...takeover.state.nodes, b: { ssh: "b", isActive: false } } });
-  await expect(saveSkeinState(takeover)).rejects.toThrow("its data is on b, which is not active in Swarm");
+  await expect(prepareReturn(takeover)).rejects.toThrow("its data is on y, which is not active in Swarm");
   expect(takeover.state.phase).toBe("skein");
 });

@@ -1,29 +1,32 @@
-import type { Info, Service, Task } from "../../model/api/responses.ts";
-import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import type { Info, Service } from "../../model/api/responses.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { CliError } from "../error.ts";
-import { throwIfProblems, prefixProblemsWithHostName as withName } from "../machine/checks.ts";
-import { getNodeName, listNodes } from "../machine/cluster.ts";
-import { runForAllItems } from "../machine/session.ts";
+import { getCliMessage, runForAllItems } from "../machine/session.ts";
 import { abandonUnusedCopies } from "./import.ts";
-import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
+import { createPlan, type Plan } from "./plan.ts";
+import { checkSkeinNodes, prepareResumedStart, prepareReturn } from "./preflight.ts";
 import { scripts } from "./scripts.ts";
 import { readSnapshot, type Snapshot, secretReaderName } from "./snapshot.ts";
-import { getPublishedPorts, isRunning, type ServiceRecord, usesNodeLocalData } from "./specs.ts";
+import { removeTemporarySettings, startServices } from "./start-services.ts";
 import { hashJson } from "./state.ts";
-import {
-  getApi,
-  isSkeinActive,
-  isSwarmPaused,
-  listSwitchedServices,
-  type Orchestrator,
-  restoreSpecs,
-  startServices,
-  stopSkein,
-  stopSwarm,
-  waitUntilStopped,
-} from "./switch.ts";
-import type { Member, Step, Takeover } from "./takeover.ts";
+import { isSkeinActive, isSwarmPaused, stopSkein, stopSwarm, waitUntilStopped } from "./switch.ts";
+import { type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
+
+/** Moves the services to Skein from any phase before "skein". The preparation ends with `saveSwarmState`. */
+export async function moveToSkein(takeover: Takeover, getPreparation: () => Promise<readonly Step[]>): Promise<void> {
+  await discardOutdatedState(takeover);
+  const isResumed = takeover.state.phase !== "swarm";
+  if (isResumed) await prepareResumedStart(takeover);
+  await runSteps(takeover, [...(isResumed ? [] : await getPreparation()), ...getStartSteps(takeover)]);
+}
+
+/** Returns the services to Swarm from the phases "starting", "skein" and "returning". */
+export async function returnToSwarm(takeover: Takeover): Promise<void> {
+  await discardOutdatedState(takeover);
+  if (takeover.state.phase === "swarm") return;
+  await prepareReturn(takeover);
+  await runSteps(takeover, getSwitchBackSteps(takeover));
+}
 
 export function readSwarmSnapshot({ swarm, members }: Pick<Takeover, "swarm" | "members">): Promise<Snapshot> {
   return readSnapshot(swarm, new Map(members.map(({ id, engine }) => [id, engine])));
@@ -47,7 +50,8 @@ export async function saveSwarmState(
       .join();
   if (hashServiceSpecs(plan) !== hashServiceSpecs(imported) || snapshot.nodes.length !== takeover.members.length)
     throw new CliError("the Swarm was modified while the takeover was being prepared. Suspend all deployments");
-  if (plan.problems.length > 0) throw new CliError(plan.problems.join("\n"));
+  const problems = [...plan.problems, ...(await checkSkeinNodes(takeover))];
+  if (problems.length > 0) throw new CliError(problems.join("\n"));
   await abandonUnusedCopies(takeover, plan);
   await takeover.save({ phase: "starting", services: plan.services });
 }
@@ -66,78 +70,31 @@ export async function discardOutdatedState(takeover: Takeover): Promise<void> {
   await takeover.save({ phase: "swarm" });
 }
 
-export function getStartSteps(takeover: Takeover): readonly Step[] {
+/** Returns the steps that move the services to Skein, once the state has been saved. */
+function getStartSteps(takeover: Takeover): readonly Step[] {
   return [
-    {
-      title: "Stopping the services in Swarm",
-      run: async () => {
-        if (takeover.state.phase === "returning")
-          await takeover.save({ phase: "starting", services: await locateReplicas(takeover, "Swarm") });
-        await stopSwarm(takeover);
-      },
-    },
+    { title: "Stopping the services in Swarm", run: () => stopSwarm(takeover) },
     { title: "Checking that the containers have stopped", run: () => waitUntilStopped(takeover, "Swarm", "Skein") },
     { title: "Starting the services in Skein", run: () => startServices(takeover, "Skein") },
     {
       title: "Removing the temporary constraints",
       run: async () => {
-        await restoreSpecs(takeover, "Skein");
-        await runForAllItems(takeover.members, ({ host }) => host.run(scripts.removeImage, [secretReaderName]));
+        await removeTemporarySettings(takeover, "Skein");
         const services = await takeover.skein.get<readonly Service[]>("/services");
         await takeover.save({
           phase: "skein",
           hashes: Object.fromEntries(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)])),
         });
+        // The image is empty, so a node that cannot be reached may keep it.
+        await Promise.all(
+          takeover.members.map(({ host }) => host.run(scripts.removeImage, [secretReaderName]).catch(getCliMessage)),
+        );
       },
     },
   ];
 }
 
-/** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
-export async function saveSkeinState(takeover: Takeover): Promise<void> {
-  const { skein, swarm, state, session } = takeover;
-  // When resuming after an interruption, save the state again only if Skein is still active. If Skein is no longer
-  // active, the data cannot have moved since the state was saved.
-  if (state.phase === "returning" && !(await isSkeinActive(takeover))) return;
-  const [services, nodes, swarmServices] = await Promise.all([
-    skein.get<readonly Service[]>("/services"),
-    listNodes(skein),
-    swarm.get<readonly Service[]>("/services"),
-  ]);
-  const needsProxyPorts = getPublishedPorts(state.services).some((port) => port === 80 || port === 443);
-  throwIfProblems([
-    ...nodes
-      .filter(({ ID }) => !Object.values(state.ids).includes(ID))
-      .map(
-        (node) =>
-          `node ${getNodeName(node)}: the node is not part of the Swarm. Move its data, and remove it from Skein`,
-      ),
-    ...listSwitchedServices(takeover)
-      .filter(({ spec }) => !swarmServices.some(({ Spec }) => Spec.Name === spec.Name))
-      .map(
-        ({ spec }) => `service ${spec.Name}: the service was removed from Swarm. Recreate it in Swarm with 0 replicas`,
-      ),
-    ...services
-      .filter(({ Spec }) => needsProxyPorts && Object.keys(Spec.Labels).some((key) => key.startsWith("skein.http.")))
-      .map(
-        ({ Spec }) =>
-          `service ${Spec.Name}: its HTTP routes use ports 80 and 443, which Swarm needs. Remove the routes`,
-      ),
-  ]);
-  const servicesWithReplicaNodes = await locateReplicas(takeover, "Skein");
-  if (state.phase === "skein") {
-    const hashes = new Map(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)]));
-    const before = new Map(Object.entries(state.hashes ?? {}));
-    for (const name of new Set([...before.keys(), ...hashes.keys()])) {
-      const change = !before.has(name) ? "created" : !hashes.has(name) ? "removed" : "changed";
-      if (hashes.get(name) !== before.get(name))
-        session.log(`Warning: service ${name} was ${change} in Skein. This change is not copied to Swarm`);
-    }
-  }
-  await takeover.save({ phase: "returning", services: servicesWithReplicaNodes });
-}
-
-export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
+function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
   return [
     {
       title: "Stopping the services in Skein",
@@ -149,72 +106,15 @@ export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
       },
     },
     { title: "Checking that the containers have stopped", run: () => waitUntilStopped(takeover, "Skein", "Swarm") },
-    {
-      title: "Starting the services in Swarm",
-      run: () => startServices(takeover, "Swarm"),
-    },
+    { title: "Starting the services in Swarm", run: () => startServices(takeover, "Swarm") },
     {
       title: "Removing the temporary constraints",
       run: async () => {
-        await restoreSpecs(takeover, "Swarm");
+        await removeTemporarySettings(takeover, "Swarm");
         await takeover.save({ phase: "swarm" });
       },
     },
   ];
-}
-
-/**
- * Returns the saved services, each with the nodes on which its replicas last ran. The nodes are looked up again,
- * because either orchestrator may have moved a replica and its data.
- */
-async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator): Promise<readonly ServiceRecord[]> {
-  const { state } = takeover;
-  const api = getApi(takeover, orchestrator);
-  const [services, tasks] = await Promise.all([
-    api.get<readonly Service[]>("/services"),
-    api.get<readonly Task[]>("/tasks"),
-  ]);
-  const copies = orchestrator === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
-  const toSwarmId = (id = ""): string => Object.keys(state.nodes).find((swarmId) => state.ids[swarmId] === id) ?? id;
-  const problems: string[] = [];
-  const servicesWithReplicaNodes = state.services.map((record) => {
-    const { Name } = record.spec;
-    if (!usesNodeLocalData(record.spec)) return record;
-    const id = services.find(({ Spec }) => Spec.Name === Name)?.ID;
-    const started = tasks
-      .filter(({ ServiceID, Status }) => ServiceID === id && Status.ContainerStatus?.ContainerID)
-      .toSorted(
-        (a, b) => Number(isRunning(a)) - Number(isRunning(b)) || Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt),
-      );
-    const slots = { ...record.slots };
-    for (const [slot, before] of Object.entries(record.slots)) {
-      const task = started.findLast(({ Slot }) => `${Slot}` === slot);
-      // On Swarm, consider only running tasks. Swarm's task history includes tasks from before the takeover, and the
-      // nodes of those old tasks may no longer have the data.
-      const isCurrent = task !== undefined && (orchestrator === "Skein" || isRunning(task));
-      slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
-      const outdatedCopy = copies.find(
-        ({ NodeID, Stale, Services }) => Stale && Services.includes(Name) && toSwarmId(NodeID) === slots[slot],
-      );
-      if (outdatedCopy !== undefined && state.phase !== "starting" && !(task !== undefined && isRunning(task)))
-        problems.push(
-          `service ${Name}: the copy of ${outdatedCopy.Name} on ${outdatedCopy.Hostname} is outdated. Start the service in Skein first`,
-        );
-    }
-    const inactiveMember = takeover.members.find(
-      ({ id }) => orchestrator === "Skein" && Object.values(slots).includes(id) && state.nodes[id]?.isActive === false,
-    );
-    problems.push(
-      ...withName(`service ${Name}`, [
-        describePlacementProblem({ ...record, slots }),
-        inactiveMember &&
-          `its data is on ${inactiveMember.hostname}, which is not active in Swarm. Move the data with \`skein service move\``,
-      ]),
-    );
-    return { ...record, slots };
-  });
-  throwIfProblems(problems);
-  return servicesWithReplicaNodes;
 }
 
 export function getFinishSteps(takeover: Takeover): readonly Step[] {

@@ -3,26 +3,21 @@ import { switchLabel } from "../../model/labels/takeover.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { CliError } from "../error.ts";
 import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
-import type { NodeApi } from "../machine/node-api.ts";
+import { ignoreNotFound, type NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitFor } from "../machine/session.ts";
+import { describeLostNodes } from "./nodes.ts";
 import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
 import {
-  applyScalingStep,
   getPublishedPorts,
-  getScalingSteps,
   isActive,
   isJob,
-  isRunning,
-  type ScalingStep,
   type ServiceRecord,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
-  translateSpec,
-  usesNodeLocalData,
 } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";
 
-/* The steps that move the running services from one orchestrator to the other. */
+/* The steps that stop the services in one orchestrator, so that the other orchestrator can start them. */
 
 export type Orchestrator = "Swarm" | "Skein";
 
@@ -72,39 +67,52 @@ export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean
 
 /**
  * Sets the availability of the nodes that were originally active in Swarm. Only one of the two clusters runs the
- * services at a time, and the nodes of the other cluster stay paused.
+ * services at a time, and the nodes of the other cluster stay paused. A node that has left the Swarm is never activated.
  */
-async function setAvailability(
+export async function setAvailability(
   takeover: Takeover,
   orchestrator: Orchestrator,
   Availability: "active" | "pause",
 ): Promise<void> {
   const { nodes, ids } = takeover.state;
+  const api = getApi(takeover, orchestrator);
   for (const [swarmId, { isActive }] of Object.entries(nodes)) {
-    const id = orchestrator === "Swarm" ? swarmId : (ids[swarmId] ?? swarmId);
-    if (isActive) await updateNode(getApi(takeover, orchestrator), id, (spec) => ({ ...spec, Availability }));
+    const id = orchestrator === "Swarm" ? swarmId : ids[swarmId];
+    const isMember = takeover.members.some((member) => member.id === swarmId);
+    if (isActive && id !== undefined && (isMember || Availability === "pause"))
+      await ignoreNotFound(updateNode(api, id, (spec) => ({ ...spec, Availability })));
   }
 }
 
 /**
  * Waits until the stopped services can no longer write to a volume. In the source cluster, all tasks must have stopped.
- * In the target cluster, only the tasks of stopped services are checked.
+ * In the target cluster, only the tasks of stopped services are checked. A node that is down blocks the wait until it
+ * returns, or until the user confirms its loss by removing it from the Swarm.
  */
 export async function waitUntilStopped(takeover: Takeover, source: Orchestrator, target: Orchestrator): Promise<void> {
   const services = await getApi(takeover, target).get<readonly Service[]>("/services");
   const stoppedServices = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
   await waitFor(takeover.session, "the containers to stop", takeover.timeoutMs, async () => {
     // Check the tasks before the containers, because an active task can still start a container.
-    const [sourceTasks, targetTasks] = await Promise.all(
-      [source, target].map((orchestrator) => getApi(takeover, orchestrator).get<readonly Task[]>("/tasks")),
-    );
-    const tasks = [
-      ...(sourceTasks ?? []).filter(({ ServiceID }) => ServiceID),
-      ...(targetTasks ?? []).filter(({ ServiceID }) => stoppedServices.some(({ ID }) => ID === ServiceID)),
-    ];
-    const activeTask = tasks.find(isActive);
+    const [swarmNodes, skeinNodes, sourceTasks, targetTasks] = await Promise.all([
+      listNodes(takeover.swarm),
+      listNodes(takeover.skein),
+      getApi(takeover, source).get<readonly Task[]>("/tasks"),
+      getApi(takeover, target).get<readonly Task[]>("/tasks"),
+    ]);
+    const [lostNode] = describeLostNodes(swarmNodes);
+    if (lostNode !== undefined) return lostNode;
+    const members = takeover.members.filter(({ id }) => swarmNodes.some(({ ID }) => ID === id));
+    const nodeIds = new Set([
+      ...members.flatMap(({ id }) => [id, takeover.state.ids[id]]),
+      ...skeinNodes.filter(({ Status }) => Status.State !== "down").map(({ ID }) => ID),
+    ]);
+    const activeTask = [
+      ...sourceTasks.filter(({ ServiceID }) => ServiceID),
+      ...targetTasks.filter(({ ServiceID }) => stoppedServices.some(({ ID }) => ID === ServiceID)),
+    ].find((task) => isActive(task) && nodeIds.has(task.NodeID));
     const container = await findContainer(
-      takeover,
+      { members },
       (orchestrator, name) => orchestrator === source || stoppedServices.some(({ Spec }) => Spec.Name === name),
     );
     return container ?? (activeTask && `task ${activeTask.ID} is ${activeTask.Status.State}`);
@@ -113,7 +121,7 @@ export async function waitUntilStopped(takeover: Takeover, source: Orchestrator,
 
 /** Describes a running task container that matches the predicate. Throws if any engine does not respond. */
 export async function findContainer(
-  { members }: Takeover,
+  { members }: Pick<Takeover, "members">,
   matches: (orchestrator: Orchestrator, service: string) => boolean,
 ): Promise<string | undefined> {
   const found = await Promise.all(
@@ -129,82 +137,6 @@ export async function findContainer(
   return found.flat()[0];
 }
 
-/** Starts the services, restricted to the nodes that have their data, and waits until their tasks run. */
-export async function startServices(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
-  await setAvailability(takeover, orchestrator, "active");
-  const api = getApi(takeover, orchestrator);
-  const records = listSwitchedServices(takeover).map((record) => translateRecord(takeover, orchestrator, record));
-  const allNodes = (await listNodes(api)).map(({ ID }) => ID);
-  await waitFor(takeover.session, `the services to start in ${orchestrator}`, takeover.timeoutMs, async () => {
-    const [services, tasks] = await Promise.all([
-      api.get<readonly Service[]>("/services"),
-      api.get<readonly Task[]>("/tasks"),
-    ]);
-    const obstacles: string[] = [];
-    for (const record of records) {
-      const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
-      const own = tasks.filter(({ ServiceID }) => ServiceID === service?.ID);
-      const stage = service && getNextScalingStep(record, service.Spec, own);
-      if (service !== undefined && stage !== undefined) {
-        const spec = applyScalingStep(record.spec, stage, allNodes);
-        // Skip Skein's check for port conflicts. Skein's list of a host's listening ports may still include ports that
-        // Swarm has just released.
-        const Labels = { ...spec.Labels, ...(orchestrator === "Skein" && { "skein.take-ports": "true" }) };
-        await writeSpec(api, service, { ...spec, Labels });
-      }
-      const obstacle = service === undefined ? "the service was removed" : describeProgress(record, own);
-      if (obstacle !== undefined) obstacles.push(`${record.spec.Name}: ${obstacle}`);
-    }
-    return obstacles.length === 0 ? undefined : obstacles.join("; ");
-  });
-}
-
-/**
- * Returns the next scaling step, or undefined if there is nothing to apply yet. A step is applied only after all tasks
- * from the previous step have been assigned to a node.
- */
-export function getNextScalingStep(
-  record: ServiceRecord,
-  current: ServiceSpec,
-  tasks: readonly Task[],
-): ScalingStep | undefined {
-  const scalingSteps = getScalingSteps(record);
-  if (scalingSteps === undefined)
-    throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
-  const switchState = current.Labels?.[switchLabel];
-  if (switchState !== "starting") return switchState === "stopped" ? scalingSteps[0] : undefined;
-  const replicas = current.Mode.Replicated?.Replicas ?? 0;
-  const placedSlots = new Set(
-    tasks.filter((task) => task.DesiredState === "running" && isActive(task)).map(({ Slot }) => Slot),
-  );
-  return placedSlots.size < replicas ? undefined : scalingSteps.find((stage) => stage.replicas > replicas);
-}
-
-function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readonly Task[]): string | undefined {
-  const started = tasks.filter(isRunning);
-  if (started.length < running) {
-    const error = tasks.toSorted((a, b) => a.CreatedAt.localeCompare(b.CreatedAt)).findLast(({ Status }) => Status.Err)
-      ?.Status.Err;
-    return `${started.length} of ${running} tasks are running${error === undefined ? "" : ` (${error})`}`;
-  }
-  const isMissing =
-    usesNodeLocalData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
-  return isMissing ? "one of the nodes that store the service's data has no running task" : undefined;
-}
-
-/** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */
-export async function restoreSpecs(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
-  const specs = new Map(
-    listSwitchedServices(takeover).map((record) => [
-      record.spec.Name,
-      translateRecord(takeover, orchestrator, record).spec,
-    ]),
-  );
-  await updateServices(getApi(takeover, orchestrator), ({ Name, Labels }) =>
-    Labels?.[switchLabel] === "starting" ? specs.get(Name) : undefined,
-  );
-}
-
 /**
  * Lists the services that move between the orchestrators. Jobs are excluded, because starting or updating a job would
  * run it again.
@@ -213,23 +145,16 @@ export function listSwitchedServices({ state }: Takeover): readonly ServiceRecor
   return state.services.filter(({ spec }) => !isJob(spec));
 }
 
-function translateRecord(
-  { state: { ids } }: Takeover,
-  orchestrator: Orchestrator,
-  record: ServiceRecord,
-): ServiceRecord {
-  if (orchestrator === "Swarm") return record;
-  const slots = Object.entries(record.slots).map(([slot, id]) => [slot, ids[id] ?? id]);
-  return { ...record, spec: translateSpec(record.spec, ids), slots: Object.fromEntries(slots) };
-}
-
 const maxUpdateRounds = 5;
 
 /**
  * Applies `change` repeatedly, until it returns undefined for every service. The repetition resolves version conflicts,
  * which occur because the managers also update services.
  */
-async function updateServices(api: NodeApi, change: (spec: ServiceSpec) => ServiceSpec | undefined): Promise<void> {
+export async function updateServices(
+  api: NodeApi,
+  change: (spec: ServiceSpec) => ServiceSpec | undefined,
+): Promise<void> {
   for (let round = 0; round < maxUpdateRounds; round += 1) {
     let isDone = true;
     for (const service of await api.get<readonly Service[]>("/services")) {
@@ -242,7 +167,7 @@ async function updateServices(api: NodeApi, change: (spec: ServiceSpec) => Servi
 }
 
 /** Returns false if the service has changed since it was read. */
-async function writeSpec(api: NodeApi, { ID, Version }: Service, spec: ServiceSpec): Promise<boolean> {
+export async function writeSpec(api: NodeApi, { ID, Version }: Service, spec: ServiceSpec): Promise<boolean> {
   try {
     await api.post(`/services/${ID}/update?version=${Version.Index}&registryAuthFrom=spec`, spec);
     return true;

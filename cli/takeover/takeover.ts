@@ -7,6 +7,7 @@ import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, type Session } from "../machine/session.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import { createEngineApi } from "./engine-api.ts";
+import { describeLostNode } from "./nodes.ts";
 import type { TakeoverState } from "./state.ts";
 
 /** A node of the Swarm. */
@@ -24,7 +25,7 @@ export interface Member {
 export interface Takeover {
   readonly session: Session;
   readonly members: readonly Member[];
-  /** The manager that stores the state. */
+  /** The manager that receives the requests to both clusters. */
   readonly manager: Member;
   readonly swarm: NodeApi;
   readonly skein: NodeApi;
@@ -54,50 +55,53 @@ export async function runSteps({ session, confirmLock }: Takeover, steps: readon
 }
 
 /**
- * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. The other nodes are
- * reached at their saved SSH addresses. A node without a saved address is reached at its Swarm address, with the same
- * SSH user and port as the manager.
+ * Connects over SSH to every node of the Swarm. A node that is not one of `hosts` is reached at its saved SSH address.
+ * A node without a saved address is reached at its Swarm address, with the same SSH user and port as the manager.
  */
 export async function connectMembers(
-  hosts: readonly [Host, ...Host[]],
+  manager: Member,
+  hosts: readonly Host[],
   state: TakeoverState | undefined,
   createHost: (address: SshAddress) => Host,
 ): Promise<readonly [Member, ...Member[]]> {
-  const manager = await identifyMember(hosts[0]);
   if (!manager.isManager)
     throw new CliError(
       `${manager.host.name} is not a manager of a Docker Swarm. Specify a manager as the first argument`,
     );
-  const specifiedMembers = [manager, ...(await Promise.all(hosts.slice(1).map(identifyMember)))];
+  const specifiedMembers = await Promise.all(hosts.map((host) => identifyMember(host).catch(getCliMessage)));
+  const reachedMembers = specifiedMembers.filter((member) => typeof member !== "string");
   const nodes = await listNodes(manager.engine);
   const otherNodes = nodes.filter(({ ID }) => ID !== manager.id);
   const results = await Promise.all(
     otherNodes.map(async (node): Promise<Member | string> => {
       const name = `node ${getNodeName(node)}`;
-      if (node.Status.State !== "ready")
-        return `${name}: the node is ${node.Status.State}. Repair it, or remove it with \`docker node rm\``;
+      if (node.Status.State !== "ready") return `${name}: ${describeLostNode(node)}`;
       const stored = state?.nodes[node.ID]?.ssh;
       // A manager's Status.Addr can be 0.0.0.0.
       const host = node.ManagerStatus?.Addr.replace(/^\[|\]?:\d+$/g, "") ?? node.Status.Addr;
       const address = stored === undefined ? { ...manager.host.address, host } : parseSshAddress(stored);
       const found =
-        specifiedMembers.find(({ id }) => id === node.ID) ??
+        reachedMembers.find(({ id }) => id === node.ID) ??
         (await identifyMember(createHost(address)).catch(getCliMessage));
       if (typeof found !== "string" && found.id === node.ID) return found;
       const cause = typeof found === "string" ? found : `${found.host.name} is a different host`;
-      return `${name}: ${cause}. If the node has another SSH address, add that address as an argument`;
+      return `${name}: ${describeLostNode(node, `${cause}. If the node has another SSH address, add that address as an argument`)}`;
     }),
   );
-  const unknownHosts = specifiedMembers.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
+  const unknownHosts = reachedMembers.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
+  const problems = results.filter((result) => typeof result === "string");
   throwIfProblems([
-    ...unknownHosts.map(({ host }) => `${host.name}: the host is not a node of this Swarm`),
-    ...results.filter((result) => typeof result === "string"),
+    ...unknownHosts.map(({ host }) => `${host.name}: the host is not a node of this Swarm. Omit this argument`),
+    // An unreachable argument is harmless if every node was reached. The argument may be a node that has been removed.
+    ...(problems.length === 0 ? [] : specifiedMembers.filter((member) => typeof member === "string")),
+    ...problems,
   ]);
   return [manager, ...results.filter((result) => typeof result !== "string")];
 }
 
 export async function identifyMember(host: Host): Promise<Member> {
-  const engine = createEngineApi(host);
+  // Report a lost node without delay, because the services may be down until the user reacts.
+  const engine = createEngineApi(host, { reconnects: false });
   const { Name = host.name, Swarm } = await engine.get<Info>("/info");
   return { id: Swarm.NodeID, hostname: Name, address: Swarm.NodeAddr, isManager: Swarm.ControlAvailable, host, engine };
 }

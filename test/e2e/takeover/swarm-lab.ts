@@ -1,4 +1,6 @@
 import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { assertPresent } from "../../../base/assert.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { debianPackage } from "../harness/debian-package.ts";
@@ -11,13 +13,13 @@ export const password = "takeover-secret 'x' $(id)";
  * SIGTERM. If two containers write at the same time, their IDs are interleaved in the file.
  */
 const heartbeat = `trap 'left=4' TERM; left=-1; id=$$(hostname); while [ $$left != 0 ]; do echo $$id >>/data/writers; sleep 0.5; [ $$left -lt 0 ] || left=$$((left-1)); done`;
-const client = `trap exit TERM; n=0; id=$$(hostname); while :; do n=$$((n+1)); v=$$id-$$n; timeout 2 redis-cli -h db rpush log $$v | grep -qE '^[0-9]+$$' && echo $$v >>/data/acknowledged; sleep 0.5; done`;
+export const client = `trap exit TERM; n=0; id=$$(hostname); while :; do n=$$((n+1)); v=$$id-$$n; timeout 2 redis-cli -h db rpush log $$v | grep -qE '^[0-9]+$$' && echo $$v >>/data/acknowledged; sleep 0.5; done`;
 
 /**
  * Returns a compose service that uses DNS round robin. Swarm's virtual IPs and routing mesh need IPVS, which the kernel
  * may lack.
  */
-function createService(image: string, script: string, rest: object, deploy: object = {}): object {
+export function createService(image: string, script: string, rest: object, deploy: object = {}): object {
   return { image, command: ["sh", "-c", script], ...rest, deploy: { endpoint_mode: "dnsrr", ...deploy } };
 }
 
@@ -68,28 +70,28 @@ function createStacks(firstNodeId: string): Readonly<Record<string, object>> {
   };
 }
 
-/** A Docker Swarm with two managers, a worker and three stacks, on hosts with sshd and systemd. */
+/** A Docker Swarm on hosts with sshd and systemd. */
 export class SwarmLab extends SshLab {
   #package = "";
 
-  constructor(name: string) {
-    super(name, { managers: 2, workers: 1 });
-  }
-
-  async startSwarm(): Promise<void> {
+  /** Boots the hosts, and creates a Swarm without services. */
+  async startSwarm(heartbeatPeriod: string): Promise<void> {
     this.#package = `${repositoryRoot}/${await debianPackage()}`;
     // Disable the indexing of manual pages and package lists, which would take most of the installation time.
     await this.start(() => "rm -rf /var/lib/man-db/auto-update /var/lib/apt/lists/*");
     await this.loadImages(/busybox|redis/);
     const { address } = this.plan("m1");
-    await this.sh("m1", `docker swarm init --advertise-addr ${address} --dispatcher-heartbeat 30s`);
-    for (const [host, role] of [
-      ["m2", "manager"],
-      ["w1", "worker"],
-    ] as const) {
-      const token = await this.sh("m1", `docker swarm join-token --quiet ${role}`);
-      await this.sh(host, `docker swarm join --token ${token} ${address}`);
-    }
+    await this.sh("m1", `docker swarm init --advertise-addr ${address} --dispatcher-heartbeat ${heartbeatPeriod}`);
+    for (const host of this.hosts.filter((name) => name !== "m1")) await this.joinSwarm(host);
+  }
+
+  async joinSwarm(host: string): Promise<void> {
+    const token = await this.sh("m1", `docker swarm join-token --quiet ${this.plan(host).role}`);
+    await this.sh(host, `docker swarm join --token ${token} ${this.plan("m1").address}`);
+  }
+
+  /** Deploys three stacks and two other services. The lab must have the hosts m1, m2 and w1. */
+  async deployStacks(): Promise<void> {
     await this.sh("m1", "docker secret create password -", password);
     await this.sh(
       "m1",
@@ -136,15 +138,18 @@ export class SwarmLab extends SshLab {
     return lists.flat().sort();
   }
 
-  /** Runs `skein takeover`, and kills it as soon as its output includes `abortAt`. */
-  async takeOver(line: string, abortAt?: string): Promise<{ readonly code: number | null; readonly output: string }> {
+  /** Runs `skein takeover`. `onLine` receives each line of output, and a function that signals the process group. */
+  async takeOver(
+    line: string,
+    onLine: (text: string, kill: (signal: NodeJS.Signals) => void) => void = () => undefined,
+  ): Promise<{ readonly code: number | null; readonly output: string }> {
     const child = this.spawn(`SKEIN_PACKAGE=${this.#package} exec skein takeover ${line}`);
     child.stdin.end();
     let output = "";
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (chunk: Buffer) => {
-        output += chunk.toString();
-        if (abortAt !== undefined && output.includes(abortAt)) child.kill("SIGKILL");
+    for (const input of [child.stdout, child.stderr]) {
+      createInterface({ input }).on("line", (text) => {
+        output += `${text}\n`;
+        onLine(text, (signal) => process.kill(-assertPresent(child.pid, "the process ID"), signal));
       });
     }
     const [code] = await once(child, "close");

@@ -10,10 +10,9 @@ import { importObjects } from "../../../cli/takeover/import.ts";
 import { createPlan, ports } from "../../../cli/takeover/plan.ts";
 import {
   getFinishSteps,
-  getStartSteps,
-  getSwitchBackSteps,
+  moveToSkein,
   readSwarmSnapshot,
-  saveSkeinState,
+  returnToSwarm,
   saveSwarmState,
 } from "../../../cli/takeover/steps.ts";
 import { runSteps, type Takeover } from "../../../cli/takeover/takeover.ts";
@@ -138,8 +137,7 @@ async function start(): Promise<void> {
   const plan = createPlan(snapshot, { discardsAnonymousVolumes: false });
   await importObjects(takeover, snapshot, plan, (spec) => skein.post("/services/create", spec));
   await expectServedBy(swarm);
-  await saveSwarmState(takeover, plan, false);
-  await runSteps(takeover, getStartSteps(takeover));
+  await moveToSkein(takeover, async () => [{ title: "Saving", run: () => saveSwarmState(takeover, plan, false) }]);
 }
 
 it("moves a published port from Swarm's routing mesh to Skein's routing mesh", async () => {
@@ -149,8 +147,7 @@ it("moves a published port from Swarm's routing mesh to Skein's routing mesh", a
 });
 
 it("returns the port to Swarm's routing mesh", async () => {
-  await saveSkeinState(takeover);
-  await runSteps(takeover, getSwitchBackSteps(takeover));
+  await returnToSwarm(takeover);
   await expectServedBy(swarm);
 });
 

@@ -4,13 +4,14 @@ import { password, SwarmLab } from "./swarm-lab.ts";
 
 /* The tests share one Docker Swarm. Its services move to Skein, back to Swarm, and then to Skein again. */
 
-const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov");
+const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov", { managers: 2, workers: 1 });
 /** The initial placement of every task on Swarm, in the form "SERVICE[.SLOT] HOST". */
 let placement: readonly string[] = [];
 let originalSpecs = "";
 
 beforeAll(async () => {
-  await lab.startSwarm();
+  await lab.startSwarm("30s");
+  await lab.deployStacks();
   originalSpecs = await readSpecs();
   placement = (await lab.listTasks()).map((task) => task.split(" ").slice(1, 3).join(" "));
 });
@@ -18,7 +19,9 @@ afterAll(() => lab.stop());
 
 async function run(name: string, abortAt?: string): Promise<string> {
   const startedAt = Date.now();
-  const { code, output } = await lab.takeOver(`${name} bob@m1`, abortAt);
+  const { code, output } = await lab.takeOver(`${name} bob@m1`, (line, kill) => {
+    if (abortAt !== undefined && line.includes(abortAt)) kill("SIGKILL");
+  });
   console.log(`${name}${abortAt === undefined ? "" : `, aborted at "${abortAt}"`}: ${Date.now() - startedAt} ms`);
   expect(code, output).toBe(abortAt === undefined ? 0 : null);
   expect(output).not.toContain(password);
@@ -110,7 +113,8 @@ it("moves the services again if the direction of the takeover is reversed partwa
   await run("back", "Removing the");
   await run("start");
   await expectServedBy("Skein");
-  await run("back");
+  // The second manager has no state file.
+  expect(await lab.takeOver("back bob@m2")).toMatchObject({ code: 0 });
   await run("start --with-registry-auth");
   await expectServedBy("Skein");
 });

@@ -1,0 +1,236 @@
+import { describe, expect, it } from "vitest";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { CliError } from "../error.ts";
+import { createSpec, FakeTakeover } from "./test/fake-takeover.ts";
+
+const targets = { start: "Skein", back: "Swarm" } as const;
+const big = { Resources: { Reservations: { NanoCPUs: 1.2e9 } } };
+const layout = [
+  "agent m1",
+  "agent w1",
+  "agent w2",
+  "api m1",
+  "db m1",
+  "inhouse w1",
+  "shard m1",
+  "shard w1",
+  "worker w1",
+  "worker w2",
+];
+
+/**
+ * Creates a Swarm in which `worker` could take the CPUs of `db`, `api` uses up its restart attempts before `db` accepts
+ * connections, and only w1 has the image of `inhouse`. Records a violation whenever a volume is misused.
+ */
+function createWorld(): { readonly world: FakeTakeover; readonly violations: readonly string[] } {
+  const world = new FakeTakeover();
+  world.deploy(createSpec("worker", 2, big), ["w1", "w2"]);
+  world.deploy(createSpec("api", 1, { RestartPolicy: { Condition: "on-failure", MaxAttempts: 1 } }), ["m1"]);
+  world.deploy(createSpec("inhouse", 1), ["w1"]);
+  world.deploy(createSpec("agent", "global"));
+  world.deploy(createSpec("shard", 2, {}, "shard-{{.Task.Slot}}"), ["w1", "m1"]);
+  world.deploy(createSpec("db", 1, big, "db"), ["m1"]);
+  let databaseUptime = Infinity;
+  const violations: string[] = [];
+  world.findFailure = ({ Name, TaskTemplate }, hostname) => {
+    if (Name === "inhouse" && hostname !== "w1") return "No such image";
+    return TaskTemplate.ContainerSpec.Image === "api" && databaseUptime < 6 ? "exit 1" : undefined;
+  };
+  world.onTick = () => {
+    const running = Object.values(world.clusters).flatMap((cluster) => cluster.listRunning());
+    databaseUptime = running.some(({ Spec }) => Spec.Name === "db") ? databaseUptime + 1 : 0;
+    const writers = running
+      .map(({ Spec, Slot, hostname }) => `${Spec.Name}.${Slot} ${hostname}`)
+      .filter((text) => /^(db|shard)/.test(text));
+    const isMisplaced = writers.some((text) => !["db.1 m1", "shard.1 w1", "shard.2 m1"].includes(text));
+    if (isMisplaced || new Set(writers).size < writers.length) violations.push(writers.join());
+  };
+  return { world, violations };
+}
+
+async function expectSuccess(world: FakeTakeover, command: "start" | "back", expected = layout): Promise<string> {
+  const output = await world.run(command);
+  expect(output).toMatch(/services are running in \w+\.$/);
+  expect(world.listContainers(), output).toEqual(expected.map((task) => `${targets[command]} ${task}`));
+  expect(JSON.stringify(world.clusters[targets[command]].services)).not.toMatch(/skein-takeover|node\.id|take-ports/);
+  return output;
+}
+
+/** Runs the command in a new world for each of its writes, with a fault before that write, and then calls `recover`. */
+async function forEachWrite(
+  command: "start" | "back",
+  fault: (world: FakeTakeover) => void,
+  recover: (world: FakeTakeover, output: string) => Promise<unknown>,
+): Promise<void> {
+  for (let faultAt = 0; ; faultAt += 1) {
+    const { world, violations } = createWorld();
+    if (command === "back") await world.run("start");
+    let count = 0;
+    world.onWrite = () => {
+      count += 1;
+      if (count === faultAt + 1) fault(world);
+    };
+    const output = await world.run(command);
+    if (count <= faultAt) return expect(faultAt).toBeGreaterThan(20);
+    await recover(world, output);
+    expect(violations).toEqual([]);
+  }
+}
+
+function interrupt(): never {
+  throw new CliError("interrupted");
+}
+
+function scale(Replicas: number): (spec: ServiceSpec) => ServiceSpec {
+  return (spec) => ({ ...spec, Mode: { Replicated: { Replicas } } });
+}
+
+describe.each(["start", "back"] as const)("takeover %s", (command) => {
+  async function createSource(): Promise<FakeTakeover> {
+    const { world } = createWorld();
+    if (command === "back") await world.run("start");
+    return world;
+  }
+
+  it("starts every task on the node where it ran, and restarts a service that has reached its restart limit", async () => {
+    const world = await createSource();
+    expect(await expectSuccess(world, command)).toContain("Restarting service api");
+    expect(world.clusters[targets[command]].tasks.filter(({ Status }) => Status.Err === "No such image")).toEqual([]);
+  });
+
+  it.each(["start", "back"] as const)("can be followed by %s after an interruption at any write", (next) =>
+    forEachWrite(command, interrupt, (world) => expectSuccess(world, next)),
+  );
+
+  it.each(["start", "back"] as const)("can be followed by %s after a node is lost at any write and removed", (next) =>
+    forEachWrite(
+      command,
+      (world) => world.setPower("w2", "down"),
+      async (world) => {
+        expect(await world.run(next)).toContain("docker node rm --force w2");
+        world.removeFromSwarm("w2");
+        // The second replica of `worker` fits on no other node.
+        await expectSuccess(
+          world,
+          next,
+          layout.filter((task) => !task.endsWith("w2")),
+        );
+      },
+    ),
+  );
+
+  it("continues when a lost node is removed during the wait", async () => {
+    const world = await createSource();
+    world.onLog = (line) => {
+      if (line.includes("Checking that")) world.setPower("w2", "down");
+      if (line.includes("docker node rm")) world.removeFromSwarm("w2");
+    };
+    const output = await expectSuccess(
+      world,
+      command,
+      layout.filter((task) => !task.endsWith("w2")),
+    );
+    expect(output).toContain("Warning: service worker runs 1 of the 2 tasks");
+  });
+
+  it("never starts a replica without its data when the node with that data is removed", async () => {
+    const world = await createSource();
+    world.onLog = (line) => {
+      if (!line.includes("Checking that")) return;
+      world.findFailure = () => undefined;
+      world.setPower("w1", "down");
+      world.removeFromSwarm("w1");
+    };
+    const output = await expectSuccess(world, command, [
+      "agent m1",
+      "agent w2",
+      "api m1",
+      "db m1",
+      "inhouse m1",
+      "worker w2",
+    ]);
+    expect(output).toMatch(/shard runs 0 of the 2 tasks .* a node with its data has left the Swarm/);
+  });
+
+  it("keeps a repair, and restarts no task afterwards", async () => {
+    const world = await createSource();
+    const cluster = world.clusters[targets[command]];
+    world.findFailure = ({ Name, TaskTemplate }) =>
+      Name === "api" && !TaskTemplate.ContainerSpec.Env ? "exit 1" : undefined;
+    expect(await world.run(command)).toMatch(/api: 0 of 1 tasks are running \(exit 1\)\nRepair a service/);
+    const repair = { ContainerSpec: { Image: "api", Env: ["FIX=1"] }, RestartPolicy: { MaxAttempts: 0 } };
+    cluster.update("api", (spec) => {
+      const Constraints = [...(spec.TaskTemplate.Placement?.Constraints ?? []), "node.hostname!=w2"];
+      return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ...repair, Placement: { Constraints } } };
+    });
+    world.wait(5);
+    const before = cluster.listRunning().map(({ ID }) => ID);
+    await expectSuccess(world, command);
+    world.wait(5);
+    expect(cluster.listRunning().map(({ ID }) => ID)).toEqual(before);
+    expect(cluster.find("api").Spec.TaskTemplate).toMatchObject({
+      ...repair,
+      Placement: { Constraints: ["node.hostname!=w2"] },
+    });
+  });
+
+  it.each(["scaled to 0", "removed"])("completes without a failing service that was %s", async (action) => {
+    const world = await createSource();
+    const cluster = world.clusters[targets[command]];
+    world.findFailure = ({ Name }) => (Name === "inhouse" ? "exit 1" : undefined);
+    expect(await world.run(command)).toMatch(/service scale NAME=0.*\nfailed$/);
+    if (action === "removed") cluster.remove("inhouse");
+    else cluster.update("inhouse", scale(0));
+    const output = await expectSuccess(
+      world,
+      command,
+      layout.filter((task) => !task.startsWith("inhouse")),
+    );
+    expect(output).toMatch(/Warning: service inhouse .*\nThe other services/);
+  });
+});
+
+describe("takeover back", () => {
+  async function createTakenOverWorld(): Promise<FakeTakeover> {
+    const { world } = createWorld();
+    await world.run("start");
+    return world;
+  }
+
+  async function expectRefusal(world: FakeTakeover, text: string): Promise<void> {
+    const before = world.listContainers();
+    expect(await world.run("back")).toContain(text);
+    world.wait(5);
+    expect(world.listContainers()).toEqual(before);
+  }
+
+  it("recreates a service that was removed from Swarm", async () => {
+    const world = await createTakenOverWorld();
+    world.clusters.Swarm.remove("db");
+    expect(await expectSuccess(world, "back")).toContain("Recreated service db");
+  });
+
+  it("stops nothing when skeind is down on a node", async () => {
+    const world = await createTakenOverWorld();
+    Object.assign(world.clusters.Skein.nodes[2]?.Status ?? {}, { State: "unknown" });
+    await expectRefusal(world, "node w2: the node is unknown in Skein");
+  });
+
+  it("stops nothing when a node with data has left only the Swarm, and continues after it has joined again", async () => {
+    const world = await createTakenOverWorld();
+    world.removeFromSwarm("w1");
+    await expectRefusal(world, "service shard: its data is on w1, which is not active in Swarm");
+    world.clusters.Swarm.addNode("rejoined", "w1", "active");
+    await expectSuccess(world, "back");
+    await expectSuccess(world, "start");
+  });
+
+  it("can be followed by start while Skein still lists a removed node", async () => {
+    const world = await createTakenOverWorld();
+    world.setPower("w2", "down");
+    world.removeFromSwarm("w2");
+    const remaining = layout.filter((task) => !task.endsWith("w2"));
+    await expectSuccess(world, "back", remaining);
+    expect(await expectSuccess(world, "start", remaining)).toContain("node w2 is down. It has left the Swarm");
+  });
+});

@@ -1,0 +1,217 @@
+import type { Service, Task } from "../../model/api/responses.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { switchLabel } from "../../model/labels/takeover.ts";
+import { CliError } from "../error.ts";
+import { getNodeName, listNodes } from "../machine/cluster.ts";
+import { getCliMessage, waitFor } from "../machine/session.ts";
+import { describeLostNodes } from "./nodes.ts";
+import {
+  countSlots,
+  describeProgress,
+  getNextScalingStep,
+  getPriority,
+  hasExhaustedSlot,
+  isBeingScheduled,
+  type StartingService,
+} from "./progress.ts";
+import { applyScalingStep, dropLostSlots, isTiedToData, removeScalingStep } from "./scaling.ts";
+import { hasRestartLimit, isJob, isRunning, type ServiceRecord, translateSpec } from "./specs.ts";
+import {
+  getApi,
+  listSwitchedServices,
+  type Orchestrator,
+  setAvailability,
+  updateServices,
+  writeSpec,
+} from "./switch.ts";
+import type { Takeover } from "./takeover.ts";
+
+/* The steps that start the services in the cluster that takes them over. */
+
+/** How long a slot must stay empty before its service is restarted. The orchestrator fills a slot much sooner. */
+const restartDelayMs = 3_000;
+/** How long all tasks must keep running if a service has a restart limit, because its task may be the last attempt. */
+const settleMs = 5_000;
+
+/** How long a service may delay the services with a lower priority. Swarm may never schedule a task that has no address. */
+const priorityTimeoutMs = 20_000;
+
+/** Starts the services on the nodes where they ran, and waits until their tasks run. */
+export async function startServices(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
+  const { session, timeoutMs } = takeover;
+  await setAvailability(takeover, orchestrator, "active");
+  const startedAt = session.now();
+  const exhaustedSince = new Map<string, number>();
+  let runningSince: number | undefined;
+  const findObstacle = async (): Promise<string | undefined> => {
+    const { services, nodeIds, lostNodes } = await readServices(takeover, orchestrator);
+    const isOrdered = session.now() - startedAt < priorityTimeoutMs;
+    const failures = await applyNextSteps(takeover, orchestrator, services, { nodeIds, isOrdered });
+    const obstacles: string[] = [];
+    for (const starting of services) {
+      const { Name } = starting.record.spec;
+      const obstacle =
+        failures.get(Name) ??
+        (await restartIfExhausted(takeover, orchestrator, starting, exhaustedSince).catch(getCliMessage)) ??
+        describeProgress(starting);
+      if (obstacle !== undefined) obstacles.push(`${Name}: ${obstacle}`);
+    }
+    const isStarted = obstacles.length === 0 && failures.size === 0;
+    runningSince = isStarted ? (runningSince ?? session.now()) : undefined;
+    if (runningSince === undefined) return [...lostNodes, ...obstacles].join("; ") || "tasks are being scheduled";
+    const needsSettling = services.some(({ service, tasks }) => hasRestartLimit(service.Spec) && tasks.some(isRunning));
+    return needsSettling && session.now() - runningSince < settleMs
+      ? "checking that the tasks keep running"
+      : undefined;
+  };
+  try {
+    await waitFor(session, `the services to start in ${orchestrator}`, timeoutMs, findObstacle);
+  } catch (error) {
+    const cli = orchestrator === "Skein" ? "skein" : "docker";
+    throw new CliError(
+      `${getCliMessage(error)}\nRepair a service with \`${cli} service update\` on a manager; the takeover keeps your changes. ` +
+        `To continue without a service, run \`${cli} service scale NAME=0\`, or remove the service.`,
+    );
+  }
+}
+
+/** Reads the services that still exist in the cluster. First drops the slots on nodes that have left the Swarm. */
+async function readServices(takeover: Takeover, orchestrator: Orchestrator) {
+  const api = getApi(takeover, orchestrator);
+  const [swarmNodes, skeinNodes, services, tasks] = await Promise.all([
+    listNodes(takeover.swarm),
+    orchestrator === "Skein" ? listNodes(api) : undefined,
+    api.get<readonly Service[]>("/services"),
+    api.get<readonly Task[]>("/tasks"),
+  ]);
+  const { state } = takeover;
+  const records = state.services.map((record) => dropLostSlots(record, (id) => swarmNodes.some(({ ID }) => ID === id)));
+  if (records.some((record, index) => record !== state.services[index])) await takeover.save({ services: records });
+  const nodes = skeinNodes ?? swarmNodes;
+  const readyNodeIds = new Set(nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID));
+  const starting = listRecords(takeover, orchestrator).flatMap((record): readonly StartingService[] => {
+    const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
+    if (service === undefined) return [];
+    const own = tasks.filter(
+      ({ ServiceID, NodeID, Status }) =>
+        ServiceID === service.ID && (!NodeID || readyNodeIds.has(NodeID) || Status.State === "pending"),
+    );
+    return [{ record, service, tasks: own }];
+  });
+  return { services: starting, nodeIds: nodes.map(({ ID }) => ID), lostNodes: describeLostNodes(swarmNodes) };
+}
+
+/**
+ * Applies the next scaling step of the services with the highest priority. Returns an entry for each service that has a
+ * step to apply. The value is the error if the update has failed, which must not delay the other services.
+ */
+async function applyNextSteps(
+  takeover: Takeover,
+  orchestrator: Orchestrator,
+  services: readonly StartingService[],
+  { nodeIds, isOrdered }: { readonly nodeIds: readonly string[]; readonly isOrdered: boolean },
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const results = new Map<string, string | undefined>();
+  const plans = services.map((starting) => {
+    const step = getNextScalingStep(starting);
+    return { starting, step, priority: getPriority(starting.record, step) };
+  });
+  let busyPriority = Infinity;
+  for (const { starting, step, priority } of plans.toSorted((a, b) => a.priority - b.priority)) {
+    const { record, service } = starting;
+    if (step !== undefined) results.set(record.spec.Name, undefined);
+    if (isOrdered && priority > busyPriority) continue;
+    if (isBeingScheduled(starting)) busyPriority = priority;
+    if (step === undefined) continue;
+    const base =
+      service.Spec.Labels?.[switchLabel] === "stopped" ? record.spec : removeScalingStep(service.Spec, record);
+    const spec = applyScalingStep(base, step, { nodeIds, takesPorts: orchestrator === "Skein" });
+    try {
+      await writeSpec(getApi(takeover, orchestrator), service, spec);
+      busyPriority = priority;
+    } catch (error) {
+      results.set(record.spec.Name, getCliMessage(error));
+    }
+  }
+  return results;
+}
+
+/**
+ * Restarts a service that has used up its restart attempts, typically while its database was starting. Raising the
+ * limit instead would restart the tasks when the limit is restored.
+ */
+async function restartIfExhausted(
+  takeover: Takeover,
+  orchestrator: Orchestrator,
+  starting: StartingService,
+  exhaustedSince: Map<string, number>,
+): Promise<undefined> {
+  const { session } = takeover;
+  const { ID, Spec, UpdateStatus } = starting.service;
+  const since = exhaustedSince.get(ID) ?? session.now();
+  exhaustedSince.delete(ID);
+  // A rolling update refills the slots one after another.
+  if (!hasExhaustedSlot(starting) || ["updating", "rollback_started"].includes(UpdateStatus?.State ?? "")) return;
+  if (session.now() - since < restartDelayMs) return void exhaustedSince.set(ID, since);
+  const TaskTemplate = { ...Spec.TaskTemplate, ForceUpdate: Spec.TaskTemplate.ForceUpdate + 1 };
+  if (await writeSpec(getApi(takeover, orchestrator), starting.service, { ...Spec, TaskTemplate }))
+    session.log(`Restarting service ${Spec.Name}, because it has reached its restart limit`);
+}
+
+/** Removes what the scaling steps have added. Neither orchestrator restarts a task when a constraint is removed. */
+export async function removeTemporarySettings(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
+  const records = new Map(listRecords(takeover, orchestrator).map((record) => [record.spec.Name, record]));
+  await updateServices(getApi(takeover, orchestrator), (spec) => {
+    const record = records.get(spec.Name);
+    return record !== undefined && spec.Labels?.[switchLabel] === "starting"
+      ? removeScalingStep(spec, record)
+      : undefined;
+  });
+}
+
+/** Reads the cluster again, and prints the result with a warning for everything that does not run. */
+export async function reportResult(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
+  const { session, members, state } = takeover;
+  const api = getApi(takeover, orchestrator);
+  const [nodes, services, tasks] = await Promise.all([
+    listNodes(api),
+    api.get<readonly Service[]>("/services"),
+    api.get<readonly Task[]>("/tasks"),
+  ]);
+  const downNodes = nodes.filter(({ Status }) => Status.State !== "ready");
+  const running = tasks.filter((task) => isRunning(task) && !downNodes.some(({ ID }) => ID === task.NodeID));
+  const records = listSwitchedServices(takeover);
+  const incomplete = records.flatMap((record) => {
+    const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
+    const count = countSlots(running.filter(({ ServiceID }) => ServiceID === service?.ID));
+    if (service === undefined) return `${record.spec.Name} was removed from ${orchestrator}`;
+    if (count >= record.running - (record.spec.Mode.Global === undefined ? 0 : (record.lost ?? 0))) return [];
+    const cause =
+      record.lost && isTiedToData(record)
+        ? ". It was scaled down, because a node with its data has left the Swarm. Restore the data before you scale it up"
+        : "";
+    return `${record.spec.Name} runs ${count} of the ${record.running} tasks that it had${cause}`;
+  });
+  const stopped = services
+    .filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped" && isStopped(Spec) && !isJob(Spec))
+    .map(({ Spec }) => `${Spec.Name} exists only in Skein, and is stopped. Start it with \`skein service start\``);
+  for (const text of [...incomplete, ...stopped]) session.log(`Warning: service ${text}`);
+  for (const node of downNodes) {
+    const isMember = members.some(({ id }) => id === node.ID || state.ids[id] === node.ID);
+    const fix = isMember ? "Bring it back online" : "It has left the Swarm. Remove it from Skein with `skein node rm`";
+    session.log(`Warning: node ${getNodeName(node)} is ${node.Status.State}. ${fix}`);
+  }
+  session.log(
+    `The ${incomplete.length + stopped.length === 0 ? "" : "other "}services are running in ${orchestrator}.`,
+  );
+}
+
+/** Lists the switched services with the IDs of the given cluster. */
+function listRecords(takeover: Takeover, orchestrator: Orchestrator): readonly ServiceRecord[] {
+  const { ids } = takeover.state;
+  return listSwitchedServices(takeover).map((record) => {
+    if (orchestrator === "Swarm") return record;
+    const slots = Object.entries(record.slots).map(([slot, id]) => [slot, ids[id] ?? id]);
+    return { ...record, spec: translateSpec(record.spec, ids), slots: Object.fromEntries(slots) };
+  });
+}
