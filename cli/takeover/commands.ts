@@ -65,7 +65,7 @@ export const start = command({
   summary: "Move a Docker Swarm to Skein",
   about:
     "Install Skein on the nodes of a Docker Swarm, and copy the nodes, networks, secrets, configs and services. Then stop all services in Swarm, and start them in Skein " +
-    "on the nodes where they ran. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again.",
+    "on the nodes that have their data. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again with the same manager.",
   examples: [
     ["skein takeover start root@203.0.113.1", "Move a Swarm to Skein through one of its managers"],
     ["skein takeover start --with-registry-auth admin@m1", "Also store your registry credentials for private images"],

@@ -74,7 +74,7 @@ function getStepsByTaskCount(taskNodes: readonly string[]): readonly ScalingStep
     });
 }
 
-/** The label that records the last step in the spec, so that later changes by the user can be told apart. */
+/** The label that records the last step in the spec, to distinguish it from later changes by the user. */
 const stepLabel = `${switchLabel}.step`;
 /** Skein's list of a host's listening ports may still include the ports that Swarm has just released. */
 const takePortsLabel = "skein.take-ports";
