@@ -16,6 +16,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../model/service/outside-data.ts";
 import type { Service } from "../../model/service/service.ts";
+import { describeAmbiguousDump, findDumpSources } from "./restore-plan.ts";
 
 interface ProblemSubject {
   readonly about: Problem["about"];
@@ -39,12 +40,13 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
     const command = `skein service inspect ${name}`;
     return [{ id: `backup-policy/${id}`, level: "error", about, title, cause, since: meta.updatedAt, command }];
   }
-  return checkSchedule(
-    view,
-    view.backupSchedule(id),
-    { about, name, policy, selector: name, labels: spec.Labels },
-    now,
-  );
+  const subject = { about, name, policy, selector: name, labels: spec.Labels };
+  const problems = checkSchedule(view, view.backupSchedule(id), subject, now);
+  if (policy.command === undefined || findDumpSources(spec) !== undefined || policy.sources.length < 2) return problems;
+  const title = `The backups of ${name} contain only a dump, and none of the files in its volumes`;
+  const [cause, command] = [describeAmbiguousDump(spec), `skein service inspect ${name}`];
+  const since = meta.createdAt;
+  return [...problems, { id: `backup-incomplete/${id}`, level: "warning", about, title, cause, since, command }];
 }
 
 export function findClusterBackupProblems(view: View, target: BackupTarget, now: Instant): readonly Problem[] {

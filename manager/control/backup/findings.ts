@@ -27,7 +27,7 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   const isRequired = run.job?.spec.kind === "volumes" && draft.backupSchedule(run.service?.id ?? "")?.requiresAllData;
   if (dataWarning !== false && isRequired === true && missingData.some(isCertain))
     throw new SkeinError("PRECONDITION", { reason: dataWarning });
-  if (run.kind === "restore") requireRestorableData(run, missingData, spec);
+  if (run.job?.spec.kind === "restore") requireRestorableData(run, missingData, spec);
   const target = draft.backupTarget(run.target);
   const isLocal =
     directory !== undefined && isLocalDirectory(getStorageByNode(draft, run.target), run.nodeId, directory);
@@ -51,16 +51,14 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   };
 }
 
-/** Throws if an in-place restore would delete data outside the volumes, or may fail to replace the database there. */
+/** Throws if a restore would delete data outside the volumes, or if a dump's database may be stored there. */
 function requireRestorableData(run: StartedRun, data: readonly OutsideData[], spec: Pick<ServiceSpec, "Labels">): void {
-  const isDump = run.job?.spec.kind === "restore" && run.job.spec.dump !== undefined;
-  const endangered = data.filter(({ kind }) => isDump || kind === "anonymous-volume");
+  const isDump = run.job?.spec.kind === "restore" && run.job.spec.dump?.command !== undefined;
+  const endangered = data.filter(({ kind }) => isDump || (run.kind === "restore" && kind === "anonymous-volume"));
   if (endangered.length === 0) return;
-  const risk = endangered.some(({ kind }) => kind === "anonymous-volume")
-    ? "the restore would delete"
-    : "the dump cannot replace";
-  const fix = `copy that data out of the container and then move it into a named volume; if the restore does not need that data, set the label ${formatVolumeIgnoreLabel(endangered, spec)}`;
+  const risk = isDump ? "a dump cannot be restored into" : "the restore would delete";
+  const fix = `copy any data out of the container, and then mount a named volume there; if you do not need that data, set the label ${formatVolumeIgnoreLabel(endangered, spec)}`;
   throw new SkeinError("PRECONDITION", {
-    reason: `nothing was changed, because ${risk} the data in ${describeOutsideData(endangered)}: ${fix}`,
+    reason: `nothing was changed, because ${risk} ${describeOutsideData(endangered)}: ${fix}`,
   });
 }

@@ -268,7 +268,7 @@ describe("data outside the volumes", () => {
   });
 
   test("keeps making a dump, and raises an alert until a label accepts leaving the data out", () => {
-    const simulation = new Simulation().deploy("skein.backup.command=dump");
+    const simulation = new Simulation().deploy("skein.backup.command=dump", "skein.backup.volumes=data");
     expect(backUpWithReport(simulation, report)).toMatchObject({
       state: "complete",
       warnings: [expect.stringContaining("/data/db")],
@@ -293,6 +293,23 @@ describe("data outside the volumes", () => {
     const report = { state: "complete", outsideData: [{ kind, path: "/db" }] } as const;
     simulation.run({ kind: "reportBackupJob", id, jobId, report });
     expect(simulation.settle().getRun(id).state).toBe(state);
+  });
+
+  test("raises an alert until the user names the only volume that a dump covers", () => {
+    const simulation = withBackup("skein.backup.command=dump");
+    expect(listProblems(simulation)).toEqual([expect.stringContaining("contain only a dump")]);
+    simulation.update("skein.backup.volumes=data");
+    expect(listProblems(simulation)).toEqual([]);
+  });
+
+  test("fails a recovery that has loaded a dump while an anonymous volume received files", () => {
+    const simulation = withBackup("skein.backup.command=dump", "skein.backup.restore-command=load");
+    simulation.setStatus("w1", "down");
+    const id = simulation.restore("recoverService", "w2");
+    simulation.stepUntil(id, "restore");
+    const jobId = simulation.getRun(id).job?.id ?? "";
+    simulation.run({ kind: "reportBackupJob", id, jobId, report: { state: "complete", ...report } });
+    expect(simulation.getRun(id).error).toContain("a dump cannot be restored into /data/db (anonymous volume)");
   });
 
   test("keeps a backup of empty volumes, and raises an alert", () => {

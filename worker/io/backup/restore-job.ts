@@ -1,9 +1,10 @@
 import { execFile } from "node:child_process";
 import { lstat, readdir, rename } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
+import type { OutsideData } from "../../../model/service/outside-data.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findOutsideData } from "../outside-data.ts";
@@ -35,7 +36,7 @@ export async function restoreBackup(
     const budget = await DiskBudget.open(dirname(dirname(first)));
     await requireSpaceForFiles(job, repository, budget);
     const destinations = new DumpDestinations(job, directories);
-    const bytes = await budget.enforce(signal, (within) =>
+    const { bytes, scratchData } = await budget.enforce(signal, (within) =>
       fillStagingVolumes(item, job, { repository, directories, budget, destinations }, { ...context, signal: within }),
     );
     await destinations.requireChanges();
@@ -48,7 +49,8 @@ export async function restoreBackup(
     await promisify(execFile)("sync", ["-f", ...directories], { signal });
     const { inspects } = job;
     const containerId = inspects?.taskId && context.findContainer(inspects.taskId);
-    const outsideData = inspects ? await findOutsideData(engine, { ...inspects, containerId, signal }) : [];
+    const liveData = inspects ? await findOutsideData(engine, { ...inspects, containerId, signal }) : [];
+    const outsideData = [...new Map([...liveData, ...scratchData].map((data) => [data.path, data])).values()];
     return { ...(bytes > 0 && { bytes }), ...(outsideData.length > 0 && { outsideData }) };
   } catch (error) {
     // Free the disk space now, because the leader may be unreachable. If this fails, the later cleanup tries again.
@@ -97,15 +99,19 @@ interface Staging {
   readonly destinations: DumpDestinations;
 }
 
-/** Restores the files, loads the dump and runs the check command. Returns the number of restored bytes. */
+/**
+ * Restores the files, loads the dump and runs the check command. Returns the number of restored bytes, and the anonymous
+ * volumes that the dump may have been loaded into.
+ */
 async function fillStagingVolumes(
   { runId, scratchTask }: BackupJobItem,
   job: RestoreJob,
   { repository, directories, budget, destinations }: Staging,
   context: JobContext,
-): Promise<number> {
+): Promise<{ readonly bytes: number; readonly scratchData: readonly OutsideData[] }> {
   const { engine, signal, onProgress } = context;
   let bytes = 0;
+  let scratchData: readonly OutsideData[] = [];
   for (const [index, { snapshot }] of job.volumes.entries()) {
     const directory = directories[index];
     if (snapshot === undefined || directory === undefined) continue;
@@ -154,11 +160,17 @@ async function fillStagingVolumes(
     const scratch = { runId, task: scratchTask, volumes: job.volumes, keepsData: dump?.command !== undefined };
     await withScratchContainer(scratch, context, async (containerId) => {
       await loadDump(containerId);
+      if (scratch.keepsData) {
+        // The scratch container has anonymous volumes in place of the service's other mounts. Omit these.
+        const targets = (scratchTask.spec.ContainerSpec.Mounts ?? []).map(({ Target = "" }) => resolve("/", Target));
+        const found = await findOutsideData(engine, { containerId, volumes: [], signal });
+        scratchData = found.filter(({ path }) => !targets.includes(resolve("/", path)));
+      }
       if (checkCommand !== undefined)
         requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
     });
   }
-  return bytes;
+  return { bytes, scratchData };
 }
 
 /** Removes the temporary container and the staging volumes of a backup or restore run. */

@@ -118,7 +118,7 @@ describe("restore", () => {
     expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
   });
 
-  test("rejects a dump that changes none of the files that the application has created at startup", async () => {
+  test("rejects a dump that changes no file in its volume, and reports files in the image's anonymous volumes", async () => {
     node.engine.onExec = async ({ onOutput }) => {
       await onOutput?.(Buffer.from("insert"));
       return { exitCode: 0, messages: "" };
@@ -133,7 +133,17 @@ describe("restore", () => {
       return node.run({ kind: "restore", volumes: [staged], dump: { snapshot, command: "load", volumes: ["data"] } });
     };
     expect((await load(`${node.directory}/elsewhere`)).error).toContain("wrote no files to volume data");
-    expect((await load(node.path("staging", "rows"))).state).toBe("complete");
+    const inspect = node.engine.inspect.bind(node.engine);
+    const anonymous = { type: "volume", volume: "a".repeat(64), source: node.path("data"), isWritable: true } as const;
+    const mounts = ["/data", "/data/db"].map((target) => ({ ...anonymous, target }));
+    node.engine.inspect = async (id) => {
+      const status = await inspect(id);
+      return status && { ...status, mounts };
+    };
+    expect(await load(node.path("staging", "rows"))).toMatchObject({
+      state: "complete",
+      outsideData: [{ kind: "anonymous-volume", path: "/data/db" }],
+    });
   });
 
   test("reports the service's data outside its volumes", async () => {
@@ -195,6 +205,17 @@ describe("install", () => {
     expect(await node.run(install("logs"))).toEqual({ state: "complete", previousVolumes: [] });
     expect(read("logs")).toBe("new");
     expect((await node.engine.volume("logs"))?.labels).toEqual({ "com.docker.stack.namespace": "shop" });
+  });
+
+  test("changes no volume if the job times out before the swap has begun", async () => {
+    const create = node.engine.createVolume.bind(node.engine);
+    node.engine.createVolume = async (...args) => {
+      await create(...args);
+      node.runner.update([]);
+    };
+    await node.run(install("data"));
+    await node.runner.idle();
+    expect([read("data"), await node.engine.volume("data.before")]).toEqual(["old", undefined]);
   });
 
   test("rolls back all volumes to their old data when one volume cannot be swapped", async () => {
