@@ -9,7 +9,7 @@ import { findDebianMirror, formatAptSettings } from "./newer-engine.ts";
  * directory also contains every library that the packages need, including libc.
  */
 export async function unpackFromSuite(
-  suite: "bullseye" | "trixie" | "sid",
+  suite: "bullseye" | "bookworm" | "trixie" | "sid",
   packages: readonly [string, ...string[]],
   { withDependencies = false, cache = cacheDirectory } = {},
 ): Promise<string> {

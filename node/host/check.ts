@@ -1,4 +1,5 @@
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getUnshareCommand } from "../../base/io/unshare.ts";
 import { run } from "../../overlay-net/io/command.ts";
 import type { Logger } from "../log.ts";
 import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirements.ts";
@@ -18,7 +19,7 @@ export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> 
 
 async function probeHost(): Promise<readonly UnmetRequirement[]> {
   try {
-    return parseProbeOutput(await run(["unshare", "--net", "sh", "-c", probeScript]));
+    return parseProbeOutput(await run(getUnshareCommand("--net", "sh", "-c", probeScript)));
   } catch (error) {
     // This failure is not fatal, because the node can still run as a manager without network namespaces.
     const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;

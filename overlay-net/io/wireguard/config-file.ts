@@ -1,3 +1,5 @@
+import { getUnshareCommand } from "../../../base/io/unshare.ts";
+
 /**
  * Writes stdin to a file, and runs a command with the file's path as its last argument. Ubuntu's AppArmor profile lets
  * `wg` open files only below /etc/wireguard. A tmpfs in a private mount namespace provides such a path, keeps the keys
@@ -15,5 +17,5 @@ exec "$@" "$directory/skein.conf"`;
  * arguments, because arguments are visible to all users.
  */
 export function getAddConfigCommand(link: string, fallbackDirectory: string): readonly string[] {
-  return ["unshare", "--mount", "sh", "-ec", script, "sh", fallbackDirectory, "wg", "addconf", link];
+  return getUnshareCommand("--mount", "sh", "-ec", script, "sh", fallbackDirectory, "wg", "addconf", link);
 }

@@ -1,6 +1,7 @@
 import { lstat, realpath } from "node:fs/promises";
 import { basename, dirname, isAbsolute } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
+import { getUnshareCommand } from "../../../base/io/unshare.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 
 /*
@@ -62,7 +63,7 @@ export function confineToVolume(
   access: "ro" | "rw",
   command: readonly string[],
 ): readonly [string, ...string[]] {
-  const namespaces = ["unshare", "--mount", "--pid", "--fork", "--kill-child"];
+  const namespaces = getUnshareCommand("--mount", "--pid", "--fork", "--kill-child");
   return [
     "setpriv",
     "--pdeathsig",
