@@ -4,6 +4,7 @@ import tls from "node:tls";
 import { getErrorMessage } from "../error.ts";
 import { version } from "../version.ts";
 import { abortable } from "./abortable.ts";
+import { addressAttemptTimeoutMs } from "./connect-timeout.ts";
 import { selectProxy } from "./proxy.ts";
 
 export interface OutboundRequestOptions {
@@ -46,9 +47,7 @@ export async function sendOutboundRequest(
   // socket is closed if the proxy never responds.
   const options = { method, headers, signal, timeout: timeoutMs };
   const agent = {
-    // If a host has several addresses, Node.js abandons each address after 250 ms by default. That is too short for a
-    // distant server, or for a retransmitted SYN.
-    autoSelectFamilyAttemptTimeout: 2_000,
+    autoSelectFamilyAttemptTimeout: addressAttemptTimeoutMs,
     ...(proxy !== undefined && { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } }),
   };
   const getTlsOptions = (): tls.ConnectionOptions =>
