@@ -1,3 +1,4 @@
+import { findEngineDefect } from "../../base/docker/engine-defects.ts";
 import { CliError } from "../error.ts";
 import type { Machine } from "./facts.ts";
 import type { PackageCatalog } from "./package.ts";
@@ -15,6 +16,7 @@ export function checkInstallation({ host, facts }: Machine, catalog: PackageCata
   if (facts.system !== "Linux") return [`${host.name}: the host runs ${facts.system}, but nodes need Linux`];
   const isSupported = architecture === "amd64" || architecture === "arm64";
   const neededDiskSpaceMb = engineVersion === "" ? requiredDiskSpaceIncludingDockerMb : requiredDiskSpaceMb;
+  const engineDefect = findEngineDefect(engineVersion);
   return prefixProblemsWithHostName(host.name, [
     architecture === "" &&
       "apt was not found: `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
@@ -25,6 +27,7 @@ export function checkInstallation({ host, facts }: Machine, catalog: PackageCata
     engineVersion !== "" &&
       isVersionOlderThan(engineVersion, 20, 10) &&
       `Docker Engine is version ${engineVersion}. Upgrade it to 20.10 or later`,
+    engineDefect !== undefined && `${engineDefect.cause}: ${engineDefect.fix}`,
     facts.hasForeignEngine &&
       "Docker Engine was not installed from the package docker.io or docker-ce. Replace it with one of these packages",
     facts.hasForeignSkein &&

@@ -20,17 +20,18 @@ function listJoins(fleet: FakeFleet): readonly string[] {
 test("reports the problems of all hosts at once, and changes nothing", async () => {
   const fleet = new FakeFleet("a b c d e f");
   fleet.server("a").facts = { port: "2377/tcp", kernel: "5.4.0", firewall: "ufw" };
-  fleet.server("b").facts = { swarm: "active", port: "4789/udp" };
+  fleet.server("b").facts = { swarm: "active", port: "4789/udp", engine: "29.0.1" };
   fleet.server("c").facts = { architecture: "arm64", hostname: "a" };
   fleet.server("d").facts = { systemd: "", freeKb: "1024", time: "0" };
   fleet.server("e").facts = { nodeId: "other" };
   fleet.blocked.add("f 10.0.0.1");
   const message = await join(fleet, "a b c d e f g").catch(String);
   const expected = [
-    "Found 11 problems",
+    "Found 12 problems",
     "failed to connect over SSH to g",
     "a: the kernel is 5.4.0",
     "a: port 2377/tcp is in use",
+    "b: Docker Engine 29.0.1 crashes",
     "run `skein takeover plan`",
     "c: found no Skein package for arm64",
     "c: a also has the hostname a",

@@ -13,6 +13,7 @@ export const doctorChecks = [
   "egress",
   "neighbour-table",
   "conntrack-table",
+  "restic",
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 
@@ -40,6 +41,9 @@ export interface ProbeStep {
   /** Set if the leader accepts `conntrackTable` results. */
   readonly conntrackTable?: true;
 }
+
+/** The query that checks a node's backup tools. If a tool is unusable, the query fails with the cause and the fix. */
+export const resticCheckTopic = "restic-check";
 
 export interface Destination {
   readonly host: string;

@@ -1,6 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
-import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
+import {
+  type DoctorReport,
+  type DoctorStep,
+  type ProbeResult,
+  resticCheckTopic,
+} from "../../../model/network/doctor.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
@@ -19,9 +24,14 @@ interface FakeNodeOptions {
   readonly failure?: string;
   readonly isFormer?: boolean;
   readonly reply?: unknown;
+  /** Handles the restic check. If absent, the node does not support that check. */
+  readonly checkRestic?: () => Promise<unknown>;
 }
 
-function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }: FakeNodeOptions = {}): void {
+function addNode(
+  name: string,
+  { aheadMs = 0, failure, isFormer = false, reply, checkRestic }: FakeNodeOptions = {},
+): void {
   let peers: readonly string[] = [];
   const resultsOf = (step: DoctorStep): readonly ProbeResult[] => {
     if (step.step === "prepare") return [];
@@ -34,9 +44,11 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
   };
   endpoint.manager.put("node", sample.node(name, name));
   endpoint.manager.queryClients.set(name, {
-    supports: () => !isFormer,
-    sendQuery: async (topic, body) =>
-      topic === "clock" ? { now: sample.at + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) }),
+    supports: (topic) => (topic === resticCheckTopic ? checkRestic !== undefined : !isFormer),
+    sendQuery: async (topic, body) => {
+      if (topic === resticCheckTopic) return await checkRestic?.();
+      return topic === "clock" ? { now: sample.at + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) });
+    },
   });
 }
 
@@ -71,6 +83,41 @@ test("warns about a low neighbour table limit, and suggests the fix", async () =
     /neighbour-table +warning.*warning: a.*: gc_thresh3 is 1024; .*sysctl --system/s,
   );
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
+});
+
+test("checks restic on every node only if a backup target exists", async () => {
+  addNode("current", { checkRestic: async () => 18 });
+  addNode("jammy", { checkRestic: () => Promise.reject(new Error("this node has restic 0.12: install restic 0.14")) });
+  addNode("former");
+  expect(await doctor()).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/restic +not tested: the cluster has no backup target/),
+  });
+  const { meta } = sample.node("", "");
+  endpoint.manager.put("backupTarget", { id: "nas", meta, url: "/mnt/nas", credentials: {}, key: "" });
+  const { exitCode, stdout } = await doctor();
+  expect(exitCode).toBe(2);
+  expect(stdout).toMatch(/restic +FAILED \(1 of 3\)/);
+  expect(stdout).toContain("error: jammy: cannot run backups or restores; this node has restic 0.12: install");
+  expect(stdout).toContain("warning: former: runs an older version of Skein, so restic was not tested");
+});
+
+test.each([
+  ["29.0.0", 2],
+  ["29.0.2+dfsg1", 2],
+  ["29.0.3", 0],
+  ["29.0.10", 0],
+  ["29.1.0", 0],
+])("reports an error only for an engine that crashes with Skein's networks: %s", async (engineVersion, exitCode) => {
+  addNode("a");
+  const node = sample.node("a", "a");
+  endpoint.manager.put("node", {
+    ...node,
+    ...(node.description && { description: { ...node.description, engineVersion } }),
+  });
+  const result = await doctor();
+  expect(result.exitCode).toBe(exitCode);
+  expect(result.stdout.includes("upgrade Docker Engine to 29.0.3")).toBe(exitCode === 2);
 });
 
 test("detects a wrong clock on the leader", async () => {

@@ -1,4 +1,5 @@
 import type { Clock, Random } from "../../../base/clock.ts";
+import { findEngineDefect } from "../../../base/docker/engine-defects.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import {
@@ -10,6 +11,7 @@ import {
   type ProbeResult,
   type ProbeStep,
   probeKinds,
+  resticCheckTopic,
 } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
@@ -30,7 +32,7 @@ export interface DoctorOptions {
 }
 
 const maxConcurrentGroups = 16;
-const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
+const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000, restic: 15_000 } as const;
 
 const shortString = boundedString(1_000);
 const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
@@ -106,6 +108,8 @@ class DoctorRun {
     }
     for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, fix, isWarning: true });
+    const engineDefect = findEngineDefect(node.description?.engineVersion ?? "");
+    if (engineDefect !== undefined) this.report.add("node", [node], engineDefect);
     if (client.supports("doctor")) return true;
     const cause = "runs an older version of Skein and was not tested";
     this.report.add("node", [node], { cause, fix: "upgrade the node", isWarning: true });
@@ -145,6 +149,20 @@ class DoctorRun {
     await runOnAllNodes((node) => this.#runStep(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);
     evaluateProbes(results, manager.view(), this.report);
+    const hasBackupTarget = [...manager.view().backupTargets()].length > 0;
+    if (hasBackupTarget) await Promise.all([...results.keys()].map((node) => this.#checkRestic(node)));
+  }
+
+  async #checkRestic(node: Node): Promise<void> {
+    if (this.#options.manager.queryClientOf(node.id)?.supports(resticCheckTopic) === false) {
+      const cause = "runs an older version of Skein, so restic was not tested";
+      return this.report.add("restic", [node], { cause, fix: "upgrade the node", isWarning: true });
+    }
+    const problem = await this.#request(node, resticCheckTopic, null, stepTimeoutsMs.restic).then(
+      () => undefined,
+      (error: unknown) => ({ cause: "cannot run backups or restores", fix: getErrorMessage(error) }),
+    );
+    this.report.add("restic", [node], problem);
   }
 
   async #readClock(node: Node): Promise<void> {

@@ -69,7 +69,7 @@ afterAll(() => lab.down());
 test("passes on a healthy swarm and leaves nothing behind", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
-    expect(untested(found)).toEqual(["encryption-port"]);
+    expect(untested(found)).toEqual(["encryption-port", "restic"]);
   }
   expect(await sh("w1", "ip link; ip route; nft list tables; cat /proc/mounts")).not.toMatch(/[-/g]doctor\b/);
 });
@@ -125,6 +125,16 @@ test("detects connectivity and MTU problems inside containers", async () => {
   ]);
   await sh("m1", "docker service rm web");
   await waitUntilSettled();
+});
+
+test("detects an outdated restic after a backup target is added", async () => {
+  // /run/bin is private to each host, and comes first in its PATH.
+  await sh("w1", "printf '#!/bin/sh\\necho restic 0.12.1' >/run/bin/restic; chmod +x /run/bin/restic");
+  await sh("m1", "skein backup target add --skip-check nas /mnt");
+  await expectFindings(["restic w1: cannot run backups or restores"]);
+  await sh("w1", "rm /run/bin/restic");
+  expect(await passed("restic")).toBe(3);
+  await sh("m1", "skein backup target rm nas");
 });
 
 test("detects a blocked WireGuard port", async () => {

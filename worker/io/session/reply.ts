@@ -1,9 +1,10 @@
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import type { DoctorStep } from "../../../model/network/doctor.ts";
+import { type DoctorStep, resticCheckTopic } from "../../../model/network/doctor.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { DataPlane } from "../../data-plane.ts";
+import { requireBackupTools } from "../backup/restic/version.ts";
 
 /**
  * Handlers for the leader's requests, keyed by topic. Each handler takes the request body and returns the reply body,
@@ -47,5 +48,6 @@ export function createDoctorTopics({
     clock: async () => ({ now: clock.now() }),
     // The cast is safe because the leader serialized the same type.
     doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }),
+    [resticCheckTopic]: () => requireBackupTools({ PATH: process.env["PATH"] }),
   };
 }
