@@ -193,8 +193,10 @@ build=$(installed_build)
 tree=${store}/repack
 rm -rf $tree $tree.part
 mkdir -p $tree/DEBIAN
+# AppArmor's profile for tar does not let it open the root directory, which --directory=/ would do.
+cd /
 dpkg-query --listfiles skein | sed -n 's,^/usr,usr,p' |
-  tar --create --directory=/ --no-recursion --ignore-failed-read --files-from=- | tar --extract --directory=$tree
+  tar --create --no-recursion --ignore-failed-read --files-from=- | tar --extract --directory=$tree
 dpkg-query --status skein | grep -v -e ^Status: -e ^Config-Version: >$tree/DEBIAN/control
 for name in $(dpkg-query --control-list skein); do cp -p "$(dpkg-query --control-path skein "$name")" "$tree/DEBIAN/$name"; done
 dpkg-deb -Znone --build $tree $tree.part
