@@ -11,6 +11,12 @@ import { setTimeout as delay } from "node:timers/promises";
  * - `GET /index?image=NAME/TAG` replaces the tag's manifest with an index.
  */
 
+interface Descriptor {
+  readonly mediaType: string;
+  readonly digest: string;
+  readonly size: number;
+}
+
 const [port = "5000", credentials] = process.argv.slice(2);
 const blobs = new Map<string, Buffer>();
 const uploads = new Map<string, Buffer[]>();
@@ -62,7 +68,7 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
       return reply(201, { location: `/v2/${name}/blobs/${digest}`, "docker-content-digest": digest });
     }
     case "PUT manifests": {
-      const digest = `sha256:${createHash("sha256").update(content).digest("hex")}`;
+      const digest = getDigest(content);
       const manifest = { type: request.headers["content-type"] ?? "", digest, body: content };
       for (const key of [reference, digest]) manifests.set(`${name}/${key}`, manifest);
       return reply(201, { location: `/v2/${name}/manifests/${digest}`, "docker-content-digest": digest });
@@ -93,7 +99,7 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
 
 /**
  * Wraps a manifest in an image index. As on Docker Hub, the index also lists a second platform and an attestation. This
- * registry has no manifests for those two entries.
+ * registry has no manifest for the second platform.
  */
 function wrapInIndex(key: string): boolean {
   const manifest = manifests.get(key);
@@ -107,13 +113,38 @@ function wrapInIndex(key: string): boolean {
   const entries = [
     { ...entry, digest: `sha256:${"1".repeat(64)}`, platform: { os: "linux", architecture: "s390x" } },
     { ...entry, digest: manifest.digest, platform: { os: "linux", architecture } },
-    { ...entry, digest: `sha256:${"2".repeat(64)}`, platform: { os: "unknown", architecture: "unknown" }, annotations },
+    { ...storeAttestation(key), platform: { os: "unknown", architecture: "unknown" }, annotations },
   ];
   const type = "application/vnd.oci.image.index.v1+json";
   const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: type, manifests: entries }));
-  const digest = `sha256:${createHash("sha256").update(body).digest("hex")}`;
+  const digest = getDigest(body);
   for (const name of [key, key.replace(/[^/]+$/, digest)]) manifests.set(name, { type, digest, body });
   return true;
+}
+
+/** Stores an attestation in the repository of the manifest `key`, and returns its descriptor. Engine 29.1 pulls it. */
+function storeAttestation(key: string): Descriptor {
+  const storeBlob = (mediaType: string, content: unknown): Descriptor => {
+    const blob = Buffer.from(JSON.stringify(content));
+    blobs.set(getDigest(blob), blob);
+    return { mediaType, digest: getDigest(blob), size: blob.length };
+  };
+  const statement = storeBlob("application/vnd.in-toto+json", { _type: "https://in-toto.io/Statement/v1" });
+  const rootfs = { type: "layers", diff_ids: [statement.digest] };
+  const config = storeBlob("application/vnd.oci.image.config.v1+json", {
+    architecture: "unknown",
+    os: "unknown",
+    rootfs,
+  });
+  const type = "application/vnd.oci.image.manifest.v1+json";
+  const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: type, config, layers: [statement] }));
+  const digest = getDigest(body);
+  manifests.set(key.replace(/[^/]+$/, digest), { type, digest, body });
+  return { mediaType: type, digest, size: body.length };
+}
+
+function getDigest(content: Buffer): string {
+  return `sha256:${createHash("sha256").update(content).digest("hex")}`;
 }
 
 async function readBody(request: IncomingMessage): Promise<Buffer> {
