@@ -1,7 +1,8 @@
 import { backoffDelay } from "../../base/backoff.ts";
-import type { Instant } from "../../base/clock.ts";
+import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -45,12 +46,16 @@ const retryMs = { first: 15_000, max: 3_600_000 } as const;
 
 /** Returns the number and the earliest start time of the next attempt to move the slot. */
 export function getNextAttempt(
+  view: View,
   last: VolumeMove | undefined,
   { slot, from }: DrainedSlot,
 ): { readonly attempt: number; readonly at: Instant } {
   const isRetry = last?.state === "failed" && last.to !== undefined && last.slot === slot && last.from === from;
   if (!isRetry) return { attempt: 1, at: 0 };
-  const { drainAttempt = 1, endedAt = 0 } = last;
+  const { drainAttempt = 1, endedAt = 0, keptVolumes = [] } = last;
+  // Each further attempt could damage the data again, and would leave one more copy on the disk.
+  if (keptVolumes.some((name) => view.volume(volumeId(from, name)) !== undefined))
+    return { attempt: drainAttempt + 1, at: never };
   return { attempt: drainAttempt + 1, at: endedAt + backoffDelay(retryMs, drainAttempt - 1) };
 }
 

@@ -93,7 +93,8 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
   if (node === undefined) return "the source node was removed from the swarm";
   const hostname = getHostname(node);
   if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
-  if (locateSlotData(view, service, plan.slot) !== node.id) return `the task's data is no longer on ${hostname}`;
+  if (locateSlotData(view, service, plan.slot) !== node.id)
+    return `the copy on ${hostname} is no longer the task's current copy (see "skein volume ls")`;
   if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
     return "the service's volumes have changed";
   // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.

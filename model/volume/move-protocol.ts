@@ -53,8 +53,11 @@ export type MoveOperation =
   | (MoveOperationBase & { readonly kind: "prepare"; readonly task: TaskItem } & IncomingVolumes)
   /** Runs one rsync pass on the source node. During the final pass, no container may be using the volumes. */
   | (MoveOperationBase & { readonly kind: "copy"; readonly to: NodeId; readonly isFinal: boolean })
-  /** Runs on the target node. Moves the data from the staging volumes to volumes with the final names. */
-  | (MoveOperationBase & { readonly kind: "install" } & IncomingVolumes)
+  /**
+   * Runs on the target node. Moves the data from the staging volumes to volumes with the final names. With
+   * `keepsOldCopies`, the replaced data is kept in new volumes. Responds with the names of those volumes.
+   */
+  | (MoveOperationBase & { readonly kind: "install"; readonly keepsOldCopies?: boolean } & IncomingVolumes)
   /**
    * Runs on the source node. Fails if the files have changed since the final pass began. Otherwise responds with their
    * fingerprints.

@@ -32,6 +32,8 @@ export interface VolumeMove {
    * back, the previous move is stored again, as failed.
    */
   readonly returnOf?: InstalledVolumes & { readonly id: string; readonly error: string };
+  /** After a return that brought back the task's writes, the volumes on `from` with the data from before the move. */
+  readonly keptVolumes?: readonly string[];
 }
 
 interface InstalledVolumes {
@@ -93,7 +95,10 @@ export type MoveCommand =
 export type MoveStep =
   | { readonly kind: "stop" }
   /** `fingerprints` has one entry for each of the move's volumes. */
-  | { readonly kind: "commit"; readonly fingerprints: readonly string[]; readonly pendingStart?: InstalledVolumes }
+  | ({ readonly kind: "commit"; readonly fingerprints: readonly string[] } & Pick<
+      VolumeMove,
+      "pendingStart" | "keptVolumes"
+    >)
   /** Ends a move whose task has started on the target. */
   | { readonly kind: "confirm" }
   /** Before the commit, the move simply ends. After the commit, the data is moved back. */

@@ -50,7 +50,9 @@ export const move = command({
     });
     const task = `${service.Spec.Name}.${result.Slot}`;
     if (result.State === "failed")
-      throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The data remains on ${result.From}.`));
+      throw new CliError(
+        escapeLine(`failed to move ${task}: ${result.Error}. The move left the data on ${result.From}.`),
+      );
     if (result.State !== "completed") return 0;
     const downtimeMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
     terminal.printLine(

@@ -157,7 +157,7 @@ function commitMove(
   draft: Draft,
   service: Service,
   move: ActiveMove,
-  { fingerprints, pendingStart, now }: MoveStep & { readonly kind: "commit"; readonly now: Instant },
+  { fingerprints, pendingStart, keptVolumes = [], now }: MoveStep & { readonly kind: "commit"; readonly now: Instant },
 ): void {
   const { slot, volumes: names, from, to } = move;
   if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
@@ -173,7 +173,9 @@ function commitMove(
     setMove(draft, service, { ...move, state: "completed", endedAt: now, ...(pendingStart && { pendingStart }) });
   else {
     const original = { ...omit(move, ["returnOf"]), id: returnOf.id, from: to, to: from };
-    setMove(draft, service, { ...original, state: "failed", endedAt: now, error: returnOf.error });
+    const note = `the task's writes were moved back, and the data from before the move is kept in volume ${keptVolumes.join(", ")}`;
+    const kept = keptVolumes.length > 0 && { keptVolumes, error: `${returnOf.error}; ${note}` };
+    setMove(draft, service, { ...original, state: "failed", endedAt: now, error: returnOf.error, ...kept });
     // Start a task even if the failures on the other node have used up the restart policy's attempts.
     const newest = listSlotReplicas(draft, service, slot).at(-1);
     if (newest !== undefined) draft.put("task", { ...newest, wasHeld: true });

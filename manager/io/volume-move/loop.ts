@@ -119,7 +119,7 @@ export class MoveLoop {
     const view = this.#port.view();
     const drainedSlot = isMoveInProgress(service.move) ? undefined : findDrainedSlot(view, service);
     if (drainedSlot === undefined || movingServices.some(({ move }) => move?.from === drainedSlot.from)) return never;
-    const { attempt, at } = getNextAttempt(service.move, drainedSlot);
+    const { attempt, at } = getNextAttempt(view, service.move, drainedSlot);
     if (at > now) return at;
     const key = `drain/${drainedSlot.from}`;
     if (this.#jobs.has(key) || this.#port.queryClientOf(drainedSlot.from) === undefined) return now + recheckMs;

@@ -225,10 +225,18 @@ export class MoveRunner {
     await this.#advance({ kind: "commit", fingerprints, pendingStart: { fingerprints: installed } });
   }
 
-  async #install(source: SourceReport): Promise<void> {
-    const { from, to } = this.#move;
+  /**
+   * A return keeps the data that it replaces, because the task that failed may have damaged its copy. Returns the names
+   * of the volumes with that data.
+   */
+  async #install(source: SourceReport): Promise<readonly string[]> {
+    const { from, to, returnOf, volumes } = this.#move;
     await this.#run(from, { kind: "copy", to, isFinal: true });
-    await this.#run(to, { kind: "install", ...this.#describeIncomingVolumes(source) });
+    const keepsOldCopies = returnOf !== undefined;
+    const reply = await this.#run(to, { kind: "install", keepsOldCopies, ...this.#describeIncomingVolumes(source) });
+    return parseStrings(reply ?? [])
+      .slice(0, volumes.length)
+      .map((name) => sanitizeText(name));
   }
 
   /** Moves the data back. Nothing is copied if both copies are still as the previous move left them. */
@@ -245,12 +253,11 @@ export class MoveRunner {
       return found.length === volumes.length && found.join() === expected.join();
     };
     const original = volumes.map((name) => this.#port.view().volume(volumeId(to, name))?.fingerprint);
-    let fingerprints = installed;
-    if (!(await isUnchanged(from, installed)) || !(await isUnchanged(to, original))) {
-      await this.#install(await this.#prepare());
-      fingerprints = parseFingerprints(await this.#run(from, { kind: "verify" }));
-    }
-    await this.#advance({ kind: "commit", fingerprints });
+    if ((await isUnchanged(from, installed)) && (await isUnchanged(to, original)))
+      return await this.#advance({ kind: "commit", fingerprints: installed });
+    const keptVolumes = await this.#install(await this.#prepare());
+    const fingerprints = parseFingerprints(await this.#run(from, { kind: "verify" }));
+    await this.#advance({ kind: "commit", fingerprints, keptVolumes });
   }
 
   async #readFingerprints(node: NodeId): Promise<readonly string[]> {

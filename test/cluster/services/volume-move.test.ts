@@ -136,7 +136,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
         return copy?.Content === "data" && copy;
       });
       fs.writeFileSync(world.path("w1", "late_data", "late"), "");
-      return null;
+      return [];
     });
     expect(await world.move("late", "w2")).toMatchObject({
       State: "failed",
@@ -234,20 +234,25 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     world.node("w2").engine.failNext("create", new EngineError("refused", "no such runtime"));
     expect(await cli("service", "move", "back", "--to", "w2")).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringMatching(/did not start on w2: no such runtime.*The data remains on w1/),
+      stderr: expect.stringMatching(/did not start on w2: no such runtime.*The move left the data on w1/),
     });
     await world.untilRunningOn("back", "w1");
     expect(fs.statSync(world.path("w1", "back_data")).ino).toBe(ino);
     expect(await world.move("back", "w2")).toMatchObject({ State: "completed" });
   });
 
-  test("returns to the source with the task's writes if the task fails on the target", async () => {
+  test("returns to the source with the task's writes, and keeps the earlier data, if the task fails on the target", async () => {
     await world.createService("crash", { "skein.volume-move-keep": "0s" });
+    fs.writeFileSync(world.path("w1", "crash_data", "rows"), "intact");
     vi.spyOn(world.node("w2").engine, "start").mockImplementation(async () => {
       fs.writeFileSync(world.path("w2", "crash_data", "order"), "acknowledged");
+      fs.truncateSync(world.path("w2", "crash_data", "rows"));
       throw new EngineError("refused", "illegal instruction");
     });
-    expect(await world.move("crash", "w2")).toMatchObject({ State: "failed", From: "w1", To: "w2" });
+    const move = await world.move("crash", "w2");
+    expect(move).toMatchObject({ State: "failed", From: "w1", To: "w2" });
+    const [, kept = ""] = /before the move is kept in volume (\S+)/.exec(move.Error ?? "") ?? [];
+    expect(fs.readFileSync(world.path("w1", kept, "rows"), "utf8")).toBe("intact");
     await world.untilRunningOn("crash", "w1");
     expect(fs.readFileSync(world.path("w1", "crash_data", "order"), "utf8")).toBe("acknowledged");
   });

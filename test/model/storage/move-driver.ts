@@ -90,6 +90,7 @@ export class MoveDriver {
       if (mayStopSlot(state, service, move.slot)) return submit({ kind: "stop" });
       return this.#world.now > move.startedAt + 3_600_000 && fail("the task was not allowed to stop within an hour");
     }
+    if (move.volumes.some((name) => !this.#getDisk(move.from).volumes.has(name))) return fail("a volume was deleted");
     const versions = move.volumes.map((name) => this.#getDisk(move.from).volumes.get(name) ?? 0);
     const installed = this.#installed.get(move.id);
     if (installed === undefined) return this.#install(move, versions) || fail("the target has other data");
@@ -104,6 +105,7 @@ export class MoveDriver {
       [this.#world.state.volume(volumeId(to, name))?.fingerprint, "0"].includes(`${volumes.get(name) ?? 0}`);
     if (!names.every(isReplaceable)) return false;
     for (const [index, name] of names.entries()) volumes.set(name, versions[index] ?? 0);
+    for (const name of names) this.#getDisk(to).marks.delete(name);
     this.#installed.set(id, versions);
     return true;
   }
@@ -113,7 +115,7 @@ export class MoveDriver {
     if (!movesVolumesOnDrain(service.spec) || service.removedAt !== undefined) return false;
     const drained = findDrainedSlot(state, service);
     if (drained === undefined) return false;
-    const { attempt, at } = getNextAttempt(service.move, drained);
+    const { attempt, at } = getNextAttempt(state, service.move, drained);
     const target = at > now ? undefined : chooseMoveTarget(state, service, { ...drained, attempt });
     if (target === undefined || "error" in target) return false;
     return this.#submit({ kind: "moveService", id: service.id, slot: drained.slot, ...target, drainAttempt: attempt });

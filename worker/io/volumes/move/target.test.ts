@@ -1,7 +1,10 @@
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
+import type { TaskItem } from "../../../../model/task/assignment.ts";
 import { MemoryEngine } from "../../../engine/test/memory.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../local-directory.ts";
 import { listVolumeFiles } from "./file-list.ts";
@@ -47,6 +50,19 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
   test("does not let a command follow a symbolic link in the volume", async () => {
     expect(await runInVolume(directory, ["cat", "file"], signal)).toBe("content");
     await expect(runInVolume(directory, ["cat", "link/file"], signal)).rejects.toThrow("levels of symbolic links");
+  });
+
+  test("rejects a target volume that is a mount point before any data is copied", async () => {
+    const source = { volumes: [], remappedRoot: "" };
+    const task = {} as TaskItem; // The cast is safe because the operation fails before it pulls the image.
+    const operation = { moveId: "move2", serviceId: asId<"service">("db"), names: ["data"], replaceable: [] };
+    execFileSync("mount", ["-t", "tmpfs", "none", directory]);
+    try {
+      const prepared = target().prepare({ ...operation, kind: "prepare", source, task }, signal);
+      await expect(prepared).rejects.toThrow("is a mount point");
+    } finally {
+      execFileSync("umount", [directory]);
+    }
   });
 
   test("deletes an expired volume copy only if its files are unchanged", async () => {

@@ -88,22 +88,32 @@ export class MoveTarget {
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  async install({ moveId, names, source, replaceable }: Operation<"install">, signal: AbortSignal): Promise<null> {
+  async install(operation: Operation<"install">, signal: AbortSignal): Promise<readonly string[]> {
+    const { moveId, names, source, replaceable, keepsOldCopies = false } = operation;
+    const keptNames: string[] = [];
     for (const [index, name] of names.entries()) {
       const staging = await this.#openStaging(moveId, name);
       const existing = await this.#requireReplaceable(name, { moveId, replaceable }, signal);
+      const keptName = `${name}.before-${moveId}`;
+      if (keepsOldCopies && existing !== undefined && existing.labels[movedByLabel] !== moveId)
+        await this.#keep(existing, keptName);
+      // An interrupted attempt may have kept the data already.
+      if ((await this.#engine.volume(keptName)) !== undefined) keptNames.push(keptName);
       if (existing !== undefined) await this.#remove(name, existing);
       const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
       await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
       const { directory, users } = await requireLocalVolume(this.#engine, name);
       if (users.length > 0) throw createPreconditionError(`a container has started to use volume ${name}`);
-      // The rename is atomic, and fails unless the new volume is empty.
-      await rename(staging.directory, directory);
-      await mkdir(staging.directory);
-      for (const path of [dirname(directory), dirname(dirname(directory))]) await syncDirectory(path);
+      await moveFiles(staging.directory, directory);
       await this.#engine.removeVolume(getStagingName(moveId, name));
     }
-    return null;
+    return keptNames;
+  }
+
+  async #keep({ directory, labels }: LocalVolume, keptName: string): Promise<void> {
+    if ((await readdir(directory)).length === 0) return;
+    await this.#engine.createVolume(keptName, omit(labels, [movedByLabel]));
+    await moveFiles(directory, (await requireLocalVolume(this.#engine, keptName)).directory);
   }
 
   async discard({ moveId, name }: Operation<"discard">, signal: AbortSignal): Promise<RemovalOutcome> {
@@ -153,6 +163,8 @@ export class MoveTarget {
     const volume = await requireLocalVolume(this.#engine, name);
     if (!volume.users.every(isStoppedTask))
       throw createPreconditionError(`volume ${name} already exists, and a container uses it`);
+    if (await isMounted(volume.directory))
+      throw createPreconditionError(`volume ${name} cannot be replaced, because ${volume.directory} is a mount point`);
     if ((await readdir(volume.directory)).length === 0) return volume;
     // An interrupted attempt of this move installed the volume. If the move had been committed, it would have a mark.
     const isOwn = volume.labels[movedByLabel] === moveId && volume.users.length === 0;
@@ -171,6 +183,13 @@ export class MoveTarget {
     for (const { id } of users) await this.#engine.remove(id);
     await this.#engine.removeVolume(name);
   }
+}
+
+/** Moves all files to another volume. The rename is atomic, and fails unless that volume is empty. */
+async function moveFiles(from: LocalVolume["directory"], to: LocalVolume["directory"]): Promise<void> {
+  await rename(from, to);
+  await mkdir(from);
+  for (const path of [dirname(to), dirname(dirname(to))]) await syncDirectory(path);
 }
 
 /**
