@@ -8,7 +8,7 @@ import { Table } from "../table.tsx";
 import { ActionMenu } from "../ui/action-menu.tsx";
 import { formatCommand, HostLink, Timestamp } from "./shared.tsx";
 import { CopyState, VolumeSize } from "./volume-table.tsx";
-import { getCopyKey, isCurrentCopy, volumesPath } from "./volumes.ts";
+import { getCopyKey, isCurrentCopy, isOutdatedCopy, volumesPath } from "./volumes.ts";
 
 /** Lists each node's copy of one volume. */
 export function CopyTable({
@@ -85,7 +85,7 @@ function CopyActions({
   const isInUse = copy.Tasks.length > 0 && Availability === "available";
   return (
     <>
-      {Availability === "available" && (others.length > 0 || !isCurrentCopy(copy)) && (
+      {Availability === "available" && (others.length > 0 || !isCurrentCopy(copy) || isOutdatedCopy(copy)) && (
         <Action
           requiresAdmin
           variant="danger"

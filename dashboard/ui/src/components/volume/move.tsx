@@ -9,6 +9,7 @@ import { Action } from "../action.tsx";
 import { formatBytes } from "../format.ts";
 import { NumberField, SelectField } from "../ui/form.tsx";
 import { Banner, formatCommand, formatSeconds, useIsRecent } from "./shared.tsx";
+import { isOutdatedCopy } from "./volumes.ts";
 
 function getMovePath({ id }: LiveService): string {
   return `/skein/v1/services/${id}/move`;
@@ -34,6 +35,7 @@ export function MoveAction({
   const cluster = useCluster();
   const [nodeId, setNodeId] = useState("");
   const [slot, setSlot] = useState("");
+  if (sources.every(isOutdatedCopy)) return undefined;
   const targets = getSortedNodes(cluster).filter(
     ({ id, state, availability }) =>
       state === "ready" && availability === "active" && !sources.some(({ NodeID }) => NodeID === id),
@@ -130,7 +132,7 @@ export function MoveBanner({
     <Banner
       tone="busy"
       icon={LoaderCircle}
-      title={`Moving from ${From} to ${To}`}
+      title={State === "returning" ? `Returning from ${To} to ${From}` : `Moving from ${From} to ${To}`}
       actions={State !== "returning" && cancel}
     >
       <p>{describeProgress(move)}</p>

@@ -10,7 +10,14 @@ import { Card, PageHeader } from "../ui/layout.tsx";
 import { CopyTable } from "./copy-table.tsx";
 import { Banner, HostLink, ServiceLinks } from "./shared.tsx";
 import { CopyState, sizeIntervalMs, VolumeSize } from "./volume-table.tsx";
-import { getCopyKey, getRestoredVolume, isCurrentCopy, isUnavailableCopy, volumesPath } from "./volumes.ts";
+import {
+  getCopyKey,
+  getRestoredVolume,
+  isCurrentCopy,
+  isOutdatedCopy,
+  isUnavailableCopy,
+  volumesPath,
+} from "./volumes.ts";
 
 /** The copies of one volume, with the current copies first. */
 export type Copies = readonly [VolumeCopy, ...VolumeCopy[]];
@@ -73,10 +80,10 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
         />
       </Card>
       {restoredVolumeName !== undefined && (
-        <Card title="Data from before a restore">
+        <Card title="Earlier data">
           <p>
             This volume holds the data that <Link href={getVolumePath(restoredVolumeName)}>{restoredVolumeName}</Link>{" "}
-            had before a restore. When you no longer need the data, run this command on {Hostname}:
+            had before a restore or a failed move. When you no longer need the data, run this command on {Hostname}:
           </p>
           <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
         </Card>
@@ -96,7 +103,7 @@ const unavailabilityMessages = {
   deleted: ["no longer has the volume", "The volume was deleted. Create it there again, and restore its files."],
 } as const;
 
-/** Explains the ways to recover from the failure of the volume's node. */
+/** Explains the ways to recover from an outdated copy, or from the failure of the volume's node. */
 export function UnavailableBanner({
   copies,
   recover,
@@ -104,6 +111,16 @@ export function UnavailableBanner({
   readonly copies: Copies;
   readonly recover?: ReactNode;
 }): ReactNode {
+  const outdated = copies.find(isOutdatedCopy);
+  if (outdated !== undefined)
+    return (
+      <Banner tone="bad" icon={TriangleAlert} title={`The data on ${outdated.Hostname} is outdated`}>
+        <p>
+          This copy was replaced or abandoned after the cluster state was backed up. Its tasks wait until an admin
+          chooses a copy under “Copies”. If the newer copy is not listed, connect its node first.
+        </p>
+      </Banner>
+    );
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
   const [cause, fix] = unavailabilityMessages[copy.Deleted === true ? "deleted" : copy.Availability];

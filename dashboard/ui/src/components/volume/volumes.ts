@@ -12,9 +12,14 @@ export function isUnavailableCopy(copy: VolumeCopy): boolean {
   return isCurrentCopy(copy) && copy.Availability !== "available" && copy.Content !== "remote";
 }
 
+/** Whether tasks wait for a user's choice, because the copy was replaced after the cluster state was backed up. */
+export function isOutdatedCopy(copy: VolumeCopy): boolean {
+  return isCurrentCopy(copy) && copy.Superseded === true;
+}
+
 export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad" | "off", string] {
   const label = formatCopyStatus(copy);
-  if (isUnavailableCopy(copy)) return ["bad", label];
+  if (isUnavailableCopy(copy) || isOutdatedCopy(copy)) return ["bad", label];
   if (label === "reserved" || label === "chosen") return ["busy", label];
   return [label === "in use" ? "good" : "off", label];
 }
@@ -46,7 +51,7 @@ export function matchesSource(source: string, name: string): boolean {
   return name.slice(position).endsWith(last);
 }
 
-/** A restore keeps the replaced data in a volume named VOLUME.before-RUN. For such a name, returns VOLUME. */
+/** A restore or a failed move keeps the replaced data in VOLUME.before-ID. For such a name, returns VOLUME. */
 export function getRestoredVolume(name: string): string | undefined {
   return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
 }
