@@ -30,6 +30,7 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
+import { mayBeRunning } from "./reconcile/down-node.ts";
 
 /**
  * Updates the stored volumes to reflect this cycle's changes to tasks, services and nodes. Runs before any service is
@@ -70,26 +71,44 @@ function updateCopiesForService(draft: Draft, service: Service, now: Instant): v
 }
 
 /**
- * Records the volumes of a running task. The task has created these volumes, and its node might fail before it reports
- * them.
+ * Whether the task's container has run. A container can exit before it is reported as running. The engine sets the exit
+ * codes 126 to 128 if it cannot start a container.
  */
-function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
-  if (task.status.runningAt === undefined || !hasNodeVolumes(task.spec)) return;
-  if (draft.before("task", task.id)?.status.runningAt !== undefined) return;
-  const service = draft.service(task.serviceId);
-  const node = task.nodeId === undefined ? undefined : draft.node(task.nodeId);
-  if (service === undefined || node === undefined || !followsVolumes(service)) return;
+function hasRun({ status: { runningAt, exitCode } }: Task): boolean {
+  return runningAt !== undefined || (exitCode !== undefined && (exitCode < 126 || exitCode > 128));
+}
+
+/**
+ * Records that the task may have written to its volumes, until the node's next report shows what they contain. Returns
+ * false if the task's volumes do not affect placement.
+ */
+function recordPossibleWrites(draft: Draft, task: Task, node: Node, now: Instant): boolean {
+  const service = hasNodeVolumes(task.spec) ? draft.service(task.serviceId) : undefined;
+  if (service === undefined || !followsVolumes(service)) return false;
   for (const copy of inferCopies(draft, task, { node, now })) draft.put("volume", copy);
+  for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
+    const copy = draft.volume(volumeId(node.id, name));
+    // The node may have reported the volume as empty while it prepared the task.
+    if (copy?.content === "empty" && copy.supersededAt === undefined)
+      draft.put("volume", { ...copy, content: "mounted" });
+  }
+  return true;
+}
+
+/** Records the volumes of a task that has run, because its node might fail before it reports them. */
+function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
+  if (!hasRun(task) || !hasNodeVolumes(task.spec)) return;
+  const before = draft.before("task", task.id);
+  if (before !== undefined && hasRun(before)) return;
+  const node = task.nodeId === undefined ? undefined : draft.node(task.nodeId);
+  if (node === undefined || !recordPossibleWrites(draft, task, node, now)) return;
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     if (copy === undefined || copy.supersededAt !== undefined) continue;
-    // The node may have reported the volume as empty while it prepared the task.
-    if (copy.content !== "empty" && copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true)
-      continue;
-    const content = copy.content === "empty" ? "mounted" : copy.content;
+    if (copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true) continue;
     const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now), replaces: [] };
-    draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), content, ...decision });
+    draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), ...decision });
   }
 }
 
@@ -110,6 +129,10 @@ function updateCopiesForNode(draft: Draft, id: NodeId, now: Instant): void {
   if (node === undefined && draft.volumeReport(id) === undefined)
     storeInferredCopies(draft, draft.services(), now, before);
   const hasLeft = node === undefined || (node.status.state === "down" && before.status.state !== "down");
+  // A task may have started and written data without any report reaching the leader.
+  if (hasLeft && before.status.state !== "down")
+    for (const task of draft.base.tasksOfNode(id))
+      if (mayBeRunning(task) && !hasRun(task)) recordPossibleWrites(draft, task, before, now);
   if (hasLeft) for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
   if (node === undefined) dropUnneededCopies(draft, id);
 }

@@ -14,9 +14,15 @@ interface LostData {
   readonly labels: Labels;
 }
 
+/** Whether no node has reported any files in the volumes, although the nodes with a copy do report their volumes. */
+export function hasNoReportedFiles(view: View, names: readonly string[]): boolean {
+  const copies = names.flatMap((name) => [...view.volumesNamed(name)]);
+  return copies.length > 0 && copies.every(({ content, storeId }) => content !== "data" && storeId !== undefined);
+}
+
 /**
  * Returns the ways to continue without a node's data. Starting with an empty volume is offered only if there is neither
- * a backup nor an old copy.
+ * a backup nor an old copy, or if the volumes are so new that there may be no backup yet.
  */
 export function formatLostDataHint(view: View, { names, hostname, serviceName, labels }: LostData): string {
   const volumes = names.join(" ");
@@ -32,7 +38,8 @@ export function formatLostDataHint(view: View, { names, hostname, serviceName, l
         ]),
   ];
   const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
-  return `if the data is permanently lost, ${fixes.join(", or ") || lastResort}`;
+  if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
+  return `if the data is permanently lost, ${fixes.join(", or ")}`;
 }
 
 /** Returns the command that selects another node's copy of the volumes, if exactly one other node has data. */

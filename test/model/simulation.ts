@@ -1,9 +1,16 @@
 import { asId, type NodeId } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
+import { adoptBackup } from "../../manager/control/cluster/restore.ts";
 import { computeItems, flattenAssignments } from "../../manager/plan/scenario/items.ts";
-import { nodeStatus, type TestLeader, type TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
+import {
+  joinCommand,
+  nodeStatus,
+  type TestLeader,
+  type TestLeaderOptions,
+} from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
-import type { AppliedChange } from "../../manager/store/state.ts";
+import { createDraft } from "../../manager/store/draft.ts";
+import { type AppliedChange, apply, restoreState } from "../../manager/store/state.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { isLive } from "../../model/task/task.ts";
@@ -14,6 +21,7 @@ import { ExtensionInvariants } from "./extension-invariants.ts";
 import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
 import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
+import { getRows } from "./leader.ts";
 import { checkMinAvailable } from "./min-available-invariant.ts";
 import { Storage } from "./storage/storage.ts";
 import { toText, Worker } from "./worker.ts";
@@ -30,10 +38,12 @@ export interface SimulationOptions extends TestLeaderOptions {
 export class ClusterSimulation {
   readonly #script: ScenarioRunner;
   readonly #world: TestLeader;
-  readonly #assigner: Assigner;
+  #assigner: Assigner;
   readonly #workers = new Map<NodeId, Worker>();
   readonly #extensions = new ExtensionInvariants();
   readonly #storage: Storage | undefined;
+  /** The last backup of the cluster state. */
+  #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
   #entries = 0;
   /** The latest time so far. The clock may have been set back since then. */
   #latestTime = 0;
@@ -69,7 +79,7 @@ export class ClusterSimulation {
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
     this.#wait(Math.max(0, this.#latestTime - this.#world.now));
-    for (let round = 0; this.#work() + this.#wait(61_000) + this.#awaitDeadline() > 0; round += 1)
+    for (let round = 0; this.#work() + this.#wait(61_000) + this.#awaitUser() + this.#awaitDeadline() > 0; round += 1)
       assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
     this.#checkFullPlan();
@@ -92,6 +102,11 @@ export class ClusterSimulation {
     revive: (name) => this.#revive(asId(name)),
     unknown: () => this.#loseSessions(),
     sync: (name) => this.#withReachableWorker(name, (worker) => this.#sync(worker)),
+    "start-unreported": (name) =>
+      this.#withReachableWorker(name, (worker) => {
+        this.#sync(worker);
+        worker.finish();
+      }),
     move: (name, random) => this.#workers.get(asId(name))?.move(random),
     deliver: (name, random) =>
       this.#withReachableWorker(name, (worker) => this.#observe([this.#reports(worker, random)])),
@@ -102,6 +117,12 @@ export class ClusterSimulation {
     },
     work: () => void this.#work(),
     wait: (ms) => void this.#wait(Number(ms)),
+    remove: (name) => this.#remove(asId(name)),
+    delete: (name) => this.#storage?.deleteVolumes(asId(name)),
+    "save-state": () => {
+      this.#backup = { rows: getRows(this.#world), onRestore: this.#storage?.saveState() };
+    },
+    "restore-state": () => this.#restoreState(),
     heal: () => this.#heal(),
     leader: () => this.#changeLeader(0),
     away: (ms) => this.#changeLeader(Number(ms)),
@@ -123,6 +144,45 @@ export class ClusterSimulation {
   #kill(name: string): void {
     const exists = this.#world.state.node(asId(name)) !== undefined;
     if (exists) this.#world.observe(nodeStatus(asId(name), "down", "heartbeat failure"));
+  }
+
+  /** Removes a worker from the swarm. Its host stops all containers, and rejoins with a new ID when the cluster heals. */
+  #remove(id: NodeId): void {
+    if (this.#world.state.node(id)?.spec.Role !== "worker") return;
+    this.#workers.get(id)?.crash();
+    this.#storage?.restartNode(id);
+    this.#script.run(`noderm ${id} force`);
+    this.#backup = undefined; // A restored cluster would still list the node, which has lost its identity.
+  }
+
+  /**
+   * Restores the last backup of the cluster state on a new manager. A decision that no node has stored yet is lost in a
+   * restore, so the nodes catch up first.
+   */
+  #restoreState(): void {
+    const world = this.#world;
+    if (this.#backup === undefined || world.state.node(asId("m2")) !== undefined) return;
+    for (const id of this.#workers.keys()) this.#revive(id);
+    this.#work();
+    if (this.#storage?.isMarked !== true) return;
+    this.#backup.onRestore?.();
+    world.state = restoreState(this.#backup.rows, world.state.index + 1_000_000);
+    this.#assigner = new Assigner(() => world.state);
+    const node = { ...joinCommand("m2", "manager"), availability: "drain" } as const;
+    const draft = createDraft(world.state);
+    adoptBackup(
+      draft,
+      { node, manager: { raftId: 2, address: "m2" } },
+      { now: world.now, mint: world.mint, voters: [] },
+    );
+    apply(world.state, { index: world.state.index + 1, nowMs: world.now, changes: draft.changes() });
+    this.#loseSessions();
+    this.#addWorker(node.nodeId);
+    for (const id of this.#workers.keys()) this.#revive(id);
+  }
+
+  #awaitUser(): number {
+    return this.#storage?.followAdvice() ?? 0;
   }
 
   #revive(id: NodeId): void {
@@ -199,6 +259,8 @@ export class ClusterSimulation {
   }
 
   #heal(): void {
+    for (const id of this.#storage === undefined ? [] : [...this.#workers.keys()])
+      if (this.#world.state.node(id) === undefined) this.#join(`${id}b`);
     for (const { id } of [...this.#world.state.nodes()]) {
       this.#revive(id);
       this.#script.run(`availability ${id} active`);

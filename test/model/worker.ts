@@ -17,6 +17,8 @@ export class Worker {
   readonly id: NodeId;
   /** Called whenever a container changes its state. The state is "remove" if its task is no longer assigned. */
   onContainerChange: (item: TaskItem, state: TaskState) => void = () => undefined;
+  /** Decides whether a task passes the node's checks before its container is created. */
+  accepts: (item: TaskItem) => boolean = () => true;
   #stream = new AssignmentStream();
   #reader = new AssignmentReader();
   #items: Assignments = new Map();
@@ -26,6 +28,7 @@ export class Worker {
   readonly #containers = new Map<TaskId, TaskState>();
   /** The assignment from which each container was created. */
   readonly #origins = new Map<TaskId, TaskItem>();
+  readonly #exited = new Set<TaskId>();
   #outbox: TaskReport[] = [];
 
   constructor(id: NodeId) {
@@ -56,6 +59,7 @@ export class Worker {
       if (assigned.has(id)) continue;
       this.#containers.delete(id);
       this.#origins.delete(id);
+      this.#exited.delete(id);
       this.onContainerChange(item, "remove");
     }
     for (const item of this.#assignedTasks()) if (!this.#origins.has(item.id)) this.#origins.set(item.id, item);
@@ -124,15 +128,20 @@ export class Worker {
 
   #step(id: TaskId, desired: DesiredState, faultSource: Random | undefined): boolean {
     const next = getNextState(this.#containers.get(id) ?? "assigned", desired, faultSource);
-    if (next !== undefined) this.#report(id, next);
+    const item = this.#origins.get(id);
+    const isRejected = next === "ready" && item !== undefined && !this.accepts(item);
+    if (next !== undefined) this.#report(id, isRejected ? "rejected" : next);
     return next !== undefined;
   }
 
   #report(id: TaskId, state: TaskState): void {
     const item = this.#origins.get(id);
     if (item !== undefined && this.#containers.get(id) !== state) this.onContainerChange(item, state);
+    const hasExited = this.#containers.get(id) === "running" && !isAlive(state);
     this.#containers.set(id, state);
-    this.#outbox.push({ taskId: id, state, timestamp: 0, message: state });
+    if (hasExited) this.#exited.add(id);
+    const exit = this.#exited.has(id) && { exitCode: state === "failed" ? 1 : 0 };
+    this.#outbox.push({ taskId: id, state, timestamp: 0, message: state, ...exit });
   }
 }
 

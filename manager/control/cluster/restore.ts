@@ -5,7 +5,9 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getFollowInterval } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
+import { getVolumeStoreBinding } from "../../volume/copies.ts";
 import { dropUnfinishedRuns } from "../backup/runs.ts";
 import { done, getCluster } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -32,6 +34,13 @@ export function adoptBackup(
   // Volumes may have been moved, recovered or deleted since the backup, so placement waits for new reports.
   for (const report of backupNodes.flatMap(({ id }) => draft.volumeReport(id) ?? []))
     draft.put("volumeReport", { ...report, isFromBackup: true });
+  // A node recreates the container of a task that it has removed since the backup. If that task was the first in its
+  // slot, it would accept a volume that has been deleted since then.
+  for (const task of [...draft.tasks()]) {
+    if (task.nodeId === undefined || task.volumeStoreId === undefined || !isLive(task)) continue;
+    const { expectedVolumes } = getVolumeStoreBinding(draft, task, task.nodeId);
+    if (expectedVolumes !== undefined) draft.put("task", { ...task, expectedVolumes });
+  }
   if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || usesTagFollowing(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };

@@ -1,6 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
+import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import { isLive, type Task } from "../../../model/task/task.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
@@ -98,12 +100,15 @@ function getServiceId({ before, after }: Write & { readonly table: "task" }): st
   return (after ?? before)?.serviceId ?? "";
 }
 
+function mayHaveReleasedVolumes(task: Task): boolean {
+  return task.desiredState === "remove" || (hasNodeVolumes(task.spec) && !isLive(task));
+}
+
 function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
   switch (write.table) {
     case "task":
       clusterIndex.changeTask(write.before, write.after);
-      // A task that is being removed may have released a volume, so retry the tasks that are waiting for volumes.
-      if (write.after?.desiredState === "remove") clusterIndex.queue.wakeVolumeUsers();
+      if (write.after !== undefined && mayHaveReleasedVolumes(write.after)) clusterIndex.queue.wakeVolumeUsers();
       return;
     case "node":
       clusterIndex.changeNode(asId(write.id), write.after);

@@ -17,11 +17,12 @@ import {
   getVolumeNames,
   getVolumeNode,
 } from "../../volume/copies.ts";
-import { formatLostDataHint } from "../../volume/hints.ts";
+import { formatLostDataHint, hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
+import { mayBeRunning } from "../reconcile/down-node.ts";
 import { withBlockedReason } from "./blocked.ts";
 
 /*
@@ -63,11 +64,29 @@ export class SlotVolumeLocator {
     if (location.kind !== "anywhere") return location;
     const nodeId = this.#findSharingNode(tasks, { spec, specVersion });
     if (nodeId !== undefined) return { kind: "node", nodeId };
+    const writerNode = this.#findUnreportedWriter(tasks, spec);
+    if (writerNode !== undefined) {
+      const reason = `waiting for the previous task on ${getHostname(writerNode)}, which may have written to its volumes`;
+      return { kind: "wait", reason, isBrief: true };
+    }
     if (location.preferred.length === 0) return location;
     // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
     // which would otherwise draw every later attempt to the same node.
     const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((id) => !triedNodes.has(id)) };
+  }
+
+  /**
+   * Returns the node of an earlier task that was allowed to start with the same volumes, but has not reported whether it
+   * did. If that node goes down, `trackVolumes` records the volumes instead.
+   */
+  #findUnreportedWriter(tasks: readonly Task[], spec: Task["spec"]): Node | undefined {
+    const sources = getNodeVolumeSources(spec);
+    return tasks
+      .filter((task) => mayBeRunning(task) && task.status.runningAt === undefined)
+      .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
+      .map(({ nodeId }) => (nodeId === undefined ? undefined : this.#view.node(nodeId)))
+      .find((node) => node !== undefined && node.status.state !== "down");
   }
 
   /**
@@ -139,10 +158,15 @@ export function getVolumeNodesToSave(
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
   if (deletedTasks.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
-  const known = new Set(
-    tasks.filter((task) => !deletedTasks.includes(task) && getVolumeNode(task)).map(({ slot }) => slot),
-  );
-  const lost = [...Map.groupBy(deletedTasks, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
+  const keptTasks = tasks.filter((task) => !deletedTasks.includes(task));
+  const listSlots = (some: readonly Task[], matches: (task: Task) => unknown) =>
+    new Set(some.filter(matches).map(({ slot }) => slot));
+  const hasUsedData = ({ movedTo, status }: Task): boolean => (movedTo ?? status.runningAt) !== undefined;
+  const [pinned, proven] = [listSlots(keptTasks, getVolumeNode), listSlots(keptTasks, hasUsedData)];
+  const [affected, losingProof] = [listSlots(deletedTasks, () => true), listSlots(deletedTasks, hasUsedData)];
+  // A task that is only pinned does not show that the service has used the data (see `isUsedByService`).
+  const isLost = (slot: number): boolean => !(losingProof.has(slot) ? proven : pinned).has(slot);
+  const lost = [...Map.groupBy(tasks, ({ slot }) => slot)].filter(([slot]) => affected.has(slot) && isLost(slot));
   const found = lost.flatMap(([slot, members]) => {
     const volumeNodeId = findLatestVolumeNode(members);
     return volumeNodeId === undefined || view.node(volumeNodeId) === undefined
@@ -171,7 +195,12 @@ export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
 export function explainVolumeWait(view: View, task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilitySuffixes[spec.Availability] : `, which is ${status.state}`;
-  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${formatVolumeWaitFix(view, task, node)}`;
+  const names = getVolumeNames(task, getTemplateNode(node.id, node));
+  const subject =
+    status.state === "down" && hasNoReportedFiles(view, names)
+      ? `slot ${task.slot} may have volume data on ${getHostname(node)}`
+      : describeVolumeNode([task.slot], node);
+  return `${subject}${cause ?? `: ${reason}`}; ${formatVolumeWaitFix(view, task, node)}`;
 }
 
 function formatVolumeWaitFix(view: View, task: Task, node: Node): string {

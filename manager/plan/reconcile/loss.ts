@@ -65,8 +65,8 @@ function getLossReason(
     // `skein.on-lost` disables replacement.
     if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
     if (isNodeRetained(service, node, now)) return undefined;
-    // If the slot has no data yet, the replacement is not pinned, and does not wait for this task. If this task were
-    // kept, both could start on the same volume when the node returns.
+    // The node may return without the volume, which releases the replacement to start elsewhere. If this task were
+    // kept, both could then start.
     const isFirst = task.status.runningAt === undefined && task.homeId === undefined;
     return isFirst && isPinnedByVolumes(task, service) ? "down" : "away";
   }

@@ -10,6 +10,8 @@ import { getStack } from "./users.ts";
 export class DataInvariant {
   readonly #disks: ReadonlyMap<NodeId, SimulatedNode>;
   readonly #latest = new Map<string, number>();
+  /** The volumes whose latest data a user has deleted. */
+  readonly #deleted = new Set<string>();
   /** The stack that wrote each version. */
   readonly #owners = [""];
 
@@ -31,6 +33,17 @@ export class DataInvariant {
   /** Makes this copy the latest data, because a user has restored it. */
   choose(disk: SimulatedNode, name: string): void {
     this.#latest.set(name, disk.volumes.get(name) ?? 0);
+    this.#deleted.delete(name);
+  }
+
+  /** Deletes a copy as a user would. */
+  delete(disk: SimulatedNode, name: string): void {
+    disk.volumes.delete(name);
+    if (this.locate(name).length === 0) this.#deleted.add(name);
+  }
+
+  isDeleted(name: string): boolean {
+    return this.#deleted.has(name);
   }
 
   /** Gives a restored copy its own version, so that it cannot be mistaken for the copy that was backed up. */
@@ -54,6 +67,9 @@ export class DataInvariant {
 
   checkNothingLost(): void {
     for (const name of this.#latest.keys())
-      assertInvariant(this.locate(name).length > 0, `the latest data of volume ${name} was deleted`);
+      assertInvariant(
+        this.isDeleted(name) || this.locate(name).length > 0,
+        `the latest data of volume ${name} was deleted`,
+      );
   }
 }

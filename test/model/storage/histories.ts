@@ -120,6 +120,8 @@ const faults: Weighted = [
   [4, (random) => `revive ${pickNode(random)}`],
   [3, (random) => `availability ${pickNode(random)} drain`],
   [2, (random) => `availability ${pickNode(random)} active`],
+  [1, (random) => `remove ${pickNode(random)}`],
+  [2, (random) => `delete ${pickNode(random)}`],
   [3, () => "leader"],
   [1, () => "unknown"],
   [3, (random) => `away ${pick(random, ["1000", "400000", "4000000", "-90000", "-4000000"])}`],
@@ -192,7 +194,12 @@ export function generateStorageOperations(random: Random): readonly string[] {
   const faultRate = random.pick([0.02, 0.1, 0.25]) ?? 0;
   const setup = [...nodeNames.slice(1).map((name) => `join ${name}`), `admin push ${main}`, "work"];
   for (const service of new Set([main, other])) setup.push(tidy(deploy(random, "admin", service, true)));
-  const lines = [...setup, "work", `admin backup ${main}`, "work"];
+  // The first tasks may start and write before any report reaches the leader.
+  for (const node of random.chance(0.15) ? nodeNames : [])
+    if (random.chance(0.5))
+      setup.push(`start-unreported ${node}`, `${pick(random, ["kill", "crash", "remove"])} ${node}`);
+  const restoresState = random.chance(0.2);
+  const lines = [...setup, "work", `admin backup ${main}`, "work", ...(restoresState ? ["save-state"] : [])];
   for (let count = 3 + random.below(6); count > 0; count -= 1) {
     for (const line of generateEpisode(random, random.chance(0.9) ? main : other)) {
       lines.push(line);
@@ -201,6 +208,9 @@ export function generateStorageOperations(random: Random): readonly string[] {
     // Losing the node with the data is too rare otherwise.
     if (random.chance(faultRate))
       lines.push(`kill ${pickNode(random)}`, `${pickUser(random)} recover ${main} 1 ${pickNode(random)}`);
+    // A volume can be deleted only while no task uses it.
+    if (random.chance(faultRate / 3))
+      lines.push(`admin stop ${main}`, "work", `delete ${pickNode(random)}`, ...pause(random), `admin start ${main}`);
   }
-  return [...lines, "heal"];
+  return [...lines, ...(restoresState ? ["restore-state"] : []), "heal"];
 }

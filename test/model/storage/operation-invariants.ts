@@ -8,6 +8,7 @@ import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
 import { isMoveActive, type VolumeMove } from "../../../model/volume/move.ts";
 import { assertInvariant } from "../invariant.ts";
+import type { DataInvariant } from "./data-invariant.ts";
 
 /** Returns the moves that the entry has completed. */
 export function listCompletedMoves(changes: readonly AppliedChange[]): readonly (Service & { move: VolumeMove })[] {
@@ -42,16 +43,16 @@ export function checkOperations(state: State, changes: readonly AppliedChange[])
   }
 }
 
-/** Evaluates the constraints that the histories use. A node's hostname is its ID. */
+/** Evaluates the constraints that the histories use. A node's ID starts with its hostname. */
 function allows({ Placement }: TaskSpec, node: NodeId | undefined): boolean {
-  return (Placement?.Constraints ?? []).every((rule) => rule.includes("==") === rule.endsWith(`=${node}`));
+  return (Placement?.Constraints ?? []).every((rule) => rule.includes("==") === rule.endsWith(`=${node?.slice(0, 2)}`));
 }
 
 /**
  * Checks a healed and idle cluster: every operation has ended or waits for a user, and every replica runs unless a user's
- * constraints exclude the node that has its data.
+ * constraints exclude the node that has its data, or a user has deleted the data.
  */
-export function checkOperationsEnded(state: State, locate: (volume: string) => readonly NodeId[]): void {
+export function checkOperationsEnded(state: State, data: DataInvariant): void {
   const reserved = [...state.volumes()].find(({ reservedBy }) => reservedBy !== undefined);
   assertInvariant(reserved === undefined, `volume ${reserved?.id} stays reserved`);
   for (const service of [...state.services()].map(getServingService)) {
@@ -62,9 +63,12 @@ export function checkOperationsEnded(state: State, locate: (volume: string) => r
     const waiting = tasks.filter((task) => !isRunning(task));
     for (const { id: taskId, slot, spec: template, status } of waiting) {
       const sources = (template.ContainerSpec.Mounts ?? []).map(({ Source = "" }) => Source);
-      const nodes = sources.flatMap((source) => locate(source.replace("{{.Task.Slot}}", `${slot}`)));
-      const isExcluded = nodes.some((node) => !allows(template, node));
-      assertInvariant(isExcluded || status.error === undefined, `${taskId} cannot start: ${status.error}`);
+      const names = sources.map((source) => source.replace("{{.Task.Slot}}", `${slot}`));
+      const isExcluded = names.flatMap((name) => data.locate(name)).some((node) => !allows(template, node));
+      assertInvariant(
+        isExcluded || names.some((name) => data.isDeleted(name)) || status.error === undefined,
+        `${taskId} cannot start: ${status.error}`,
+      );
     }
     const phase = updateStatus?.hold?.phase;
     const needsUser = phase === undefined || phase.endsWith("_failed") || phase === "canary_ready";

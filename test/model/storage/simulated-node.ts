@@ -1,5 +1,6 @@
 import { assert, assertPresent } from "../../../base/assert.ts";
 import { type BackupJobItem, completeTag, type JobReport, type Snapshot } from "../../../model/backup/job.ts";
+import type { VolumeMark } from "../../../model/volume/mark.ts";
 
 export interface SimulatedSnapshot extends Snapshot {
   readonly data: number;
@@ -32,6 +33,7 @@ export class SimulatedTarget {
  */
 export class SimulatedNode {
   readonly volumes = new Map<string, number>();
+  readonly marks = new Map<string, VolumeMark>();
   /** The volumes of the running containers, by task. */
   readonly containers = new Map<string, readonly string[]>();
   /** If set, jobs of this kind fail. */

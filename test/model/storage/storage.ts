@@ -1,16 +1,21 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { asId, type NodeId, type TaskId } from "../../../base/id.ts";
+import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
 import { advanceBackups } from "../../../manager/control/backup/advance.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import { networkSpec } from "../../../manager/plan/scenario/spec.ts";
 import { createDraft } from "../../../manager/store/draft.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
-import { getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
+import { findMountingTasks, getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
 import type { BackupJobItem } from "../../../model/backup/job.ts";
 import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
+import type { Command } from "../../../model/cluster/command.ts";
 import { type ReportedVolume, volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
-import type { TaskState } from "../../../model/task/task.ts";
+import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
+import { getMissingMark } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -37,6 +42,8 @@ export class Storage {
   readonly #moves: MoveDriver;
   /** The starting and running containers of all nodes. */
   readonly #containers = new Map<TaskId, { readonly item: TaskItem; readonly nodeId: NodeId }>();
+  /** The volumes on which each service has run, and which the service has mounted ever since. */
+  #usedVolumes = new Map<string, ReadonlySet<string>>();
   /** The tasks whose node has been down. */
   readonly #cutOff = new Set<TaskId>();
   /** The last inventory that each node has sent to the current leader. */
@@ -57,12 +64,20 @@ export class Storage {
 
   attach(worker: Worker): void {
     const { id: nodeId } = worker;
-    const disk = new SimulatedNode(this.#target);
+    // A host that rejoins keeps its hostname, which is also its store ID, and its disk.
+    const hostname = getHost(nodeId);
+    const disk = this.#disks.get(hostname) ?? new SimulatedNode(this.#target);
+    this.#disks.delete(hostname);
     this.#disks.set(nodeId, disk);
     if (nodeId === "w1") this.#data.write(disk, "blog_files");
     worker.onContainerChange = (item, state) => this.#trackContainer(nodeId, item, state);
+    worker.accepts = ({ expectedVolumes = [] }) =>
+      expectedVolumes.every(({ name, hasData, decidedAt }) => {
+        const mark = disk.marks.get(name);
+        return disk.volumes.has(name) ? mark?.isSuperseded !== true || mark.at <= decidedAt : !hasData;
+      });
     const before = assertPresent(this.#world.state.node(nodeId)?.description, "the node's description");
-    const description = { ...before, hasImageStore: true, engineLabels: { [volumeStoreLabel]: nodeId } };
+    const description = { ...before, hostname, hasImageStore: true, engineLabels: { [volumeStoreLabel]: hostname } };
     this.#world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
   }
 
@@ -78,6 +93,46 @@ export class Storage {
   changeLeader(): void {
     this.#moves.changeLeader();
     this.#reported.clear();
+  }
+
+  /** Runs `docker volume rm` for the node's volumes that have been reported with data and are not in use. */
+  deleteVolumes(nodeId: NodeId): void {
+    const { state } = this.#world;
+    const disk = this.#disks.get(nodeId);
+    for (const copy of state.find("volume", "node", nodeId)) {
+      if (disk === undefined || copy.content !== "data" || findMountingTasks(state, copy).length > 0) continue;
+      if ([...disk.containers.values()].flat().includes(copy.name)) continue;
+      this.#data.delete(disk, copy.name);
+      disk.marks.delete(copy.name);
+    }
+  }
+
+  /** Returns a function to call after a restore of the current state, which has no record of later uses of a volume. */
+  saveState(): () => void {
+    const saved = new Map(this.#usedVolumes);
+    return () => {
+      this.#usedVolumes = saved;
+    };
+  }
+
+  /** Whether every node has stored and reported the marks for its volumes. */
+  get isMarked(): boolean {
+    return !this.#world.state.has("volume", "unmarked", "yes");
+  }
+
+  /** Runs the commands that the errors of pending tasks recommend for outdated copies. Returns their number. */
+  followAdvice(): number {
+    const { state } = this.#world;
+    const errors = [...state.tasks()].filter(isLive).map(({ status }) => status.error ?? "");
+    const commands = errors.flatMap((error): Command[] => {
+      const [, names = "", host] =
+        /to use the current data, run "skein volume use (.+?) --node (\w+)"/.exec(error) ?? [];
+      const node = [...state.nodes()].find((other) => getHostname(other) === host);
+      return node === undefined
+        ? []
+        : names.split(" ").map((name) => ({ kind: "useVolume", name, nodeId: node.id, allowEmpty: false }));
+    });
+    return commands.filter((command) => this.#world.turn([command]).changes.length > 0).length;
   }
 
   restartNode(id: NodeId): void {
@@ -114,15 +169,27 @@ export class Storage {
     const { state } = this.#world;
     checkOperations(state, changes);
     for (const { change } of changes) {
-      if (change.table === "node" && change.row?.status.state === "down")
-        for (const { id } of state.tasksOfNode(change.row.id)) this.#cutOff.add(id);
+      if (change.table === "task" && change.row?.status.state === "running")
+        this.#trackUsedVolumes(change.row.serviceId, change.row);
+      if (change.table === "service") this.#trackUsedVolumes(asId(change.id));
+      if (change.table === "node" && (change.row?.status.state ?? "down") === "down")
+        for (const { id } of state.tasksOfNode(asId(change.id))) this.#cutOff.add(id);
     }
     for (const { move } of listCompletedMoves(changes))
       for (const name of move.volumes) checkDataAccess(this.users.requesters.get(move.id), "moved", getStack(name));
   }
 
   checkConverged(): void {
-    checkOperationsEnded(this.#world.state, (name) => this.#data.locate(name));
+    checkOperationsEnded(this.#world.state, this.#data);
+  }
+
+  #trackUsedVolumes(id: ServiceId, running?: Task): void {
+    const service = this.#world.state.service(id);
+    const specs = service === undefined ? [] : listActiveSpecs(service);
+    const sources = specs.flatMap(({ TaskTemplate }) => getNodeVolumeSources(TaskTemplate));
+    const added = running === undefined ? [] : getVolumeNames(running, getTemplateNode(leaderId, undefined));
+    const names = [...(this.#usedVolumes.get(id) ?? []), ...added];
+    this.#usedVolumes.set(id, new Set(names.filter((name) => sources.includes(name.replace(/\d$/, "{{.Task.Slot}}")))));
   }
 
   #trackContainer(nodeId: NodeId, item: TaskItem, state: TaskState): void {
@@ -143,7 +210,12 @@ export class Storage {
   #checkStart(nodeId: NodeId, item: TaskItem, names: readonly string[]): void {
     const disk = this.#getDisk(nodeId);
     checkContainerAccess(item);
-    for (const name of names) this.#data.checkStart(item.id, disk, name);
+    for (const name of names) {
+      // After a volume was deleted, a service that has not used its data starts fresh.
+      if (this.#data.isDeleted(name) && !this.#usedVolumes.get(item.serviceId)?.has(name))
+        this.#data.choose(disk, name);
+      this.#data.checkStart(item.id, disk, name);
+    }
     for (const other of this.#containers.values()) {
       if (other.item.serviceId !== item.serviceId || isRelease(other.item) !== isRelease(item)) continue;
       // A user who deploys again has chosen not to wait for a release command on a node that is down.
@@ -155,10 +227,17 @@ export class Storage {
   }
 
   #reportVolumes(nodeId: NodeId): boolean {
-    const { volumes: contents, containers } = this.#getDisk(nodeId);
+    const { volumes: contents, containers, marks } = this.#getDisk(nodeId);
+    for (const name of marks.keys()) if (!contents.has(name)) marks.delete(name);
+    for (const copy of this.#world.state.find("volume", "unmarked", "yes")) {
+      const mark = copy.nodeId === nodeId && contents.has(copy.name) ? getMissingMark(copy) : undefined;
+      if (mark !== undefined) marks.set(copy.name, mark);
+    }
     const mounted = [...containers.values()].flat();
     const volumes = [...contents].map(([name, version]): ReportedVolume => {
+      const mark = marks.get(name);
       return {
+        ...(mark && { mark }),
         name,
         stack: getStack(name),
         content: version > 0 ? "data" : mounted.includes(name) ? "mounted" : "empty",
@@ -167,7 +246,7 @@ export class Storage {
     const text = JSON.stringify(volumes);
     if (this.#reported.get(nodeId) === text) return false;
     this.#reported.set(nodeId, text);
-    this.#world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: nodeId, volumes } });
+    this.#world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: getHost(nodeId), volumes } });
     return true;
   }
 
@@ -235,6 +314,11 @@ export class Storage {
   #getDisk(id: NodeId): SimulatedNode {
     return assertPresent(this.#disks.get(id), `the disk of ${id}`);
   }
+}
+
+/** A host that has rejoined has a node ID such as w1b. */
+function getHost(id: NodeId): NodeId {
+  return asId(id.slice(0, 2));
 }
 
 /** Only release commands have arguments in these histories. */

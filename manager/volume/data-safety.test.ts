@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { VolumeMove } from "../../model/volume/move.ts";
+import { getNextAttempt } from "../plan/drain-moves.ts";
+import { joinCommand } from "../plan/scenario/leader.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+
+const nodeId = asId<"node">("m1");
+
+function startFirstTask(): ScenarioRunner {
+  const scenario = new ScenarioRunner();
+  for (const line of ["store m1", "holds m1", "create db volume=data:/data"]) scenario.run(line);
+  return scenario;
+}
+
+test("makes a slot's first task require its data after a state restore", () => {
+  const scenario = startFirstTask();
+  const { world } = scenario;
+  for (const line of ["work", "holds m1 data"]) scenario.run(line);
+  const manager = { raftId: 2, address: "m2" };
+  const backupCreatedAt = "2026-03-02T12:00:00Z";
+  world.mustRun({ kind: "restoreBackup", node: joinCommand("m2", "manager"), manager, backupCreatedAt });
+  expect([...world.state.tasks()]).toMatchObject([{ expectedVolumes: [{ name: "data", hasData: true }] }]);
+});
+
+test.each([
+  { exitCode: 1, node: "m1" },
+  { exitCode: 128, node: "w1" },
+])("continues on $node when a first task is reported only with the exit code $exitCode", ({ exitCode, node }) => {
+  const scenario = startFirstTask();
+  const { world } = scenario;
+  for (const line of ["nodes w1", "availability m1 pause"]) scenario.run(line);
+  const reports = [...world.state.tasks()].map(
+    ({ id }) => ({ taskId: id, state: "failed", timestamp: 0, message: "", exitCode }) as const,
+  );
+  world.observe({ kind: "reports", nodeId, reports });
+  expect(scenario.run("tasks db")).toMatch(new RegExp(`db.1b \\w+ on ${node}`));
+});
+
+test("does not retry a move off a drained node while the data from before the last attempt is kept", () => {
+  const scenario = startFirstTask();
+  const slot = { slot: 1, from: nodeId };
+  const outcome = { state: "failed", startedAt: 0, keptVolumes: ["data.before-a"] } as const;
+  const move: VolumeMove = { ...slot, ...outcome, id: "a", to: asId("w1"), volumes: ["data"] };
+  scenario.run("holds m1 data data.before-a");
+  expect(getNextAttempt(scenario.world.state, move, slot).at).toBe(Number.POSITIVE_INFINITY);
+  scenario.run("holds m1 data");
+  expect(getNextAttempt(scenario.world.state, move, slot).at).toBe(15_000);
+});
