@@ -1,10 +1,9 @@
-import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
-import { promisify } from "node:util";
 import { getErrorMessage } from "../../../../base/error.ts";
+import { getUnshareCommand } from "../../../../base/io/unshare.ts";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
@@ -17,6 +16,7 @@ import {
   toPermanentError,
 } from "./output.ts";
 import { type ChunkWriter, runSupervisedProcess } from "./process.ts";
+import { readVersion, requireRestic } from "./version.ts";
 
 export interface ResticOptions {
   /** A directory on a memory-backed file system, for credential files. */
@@ -43,7 +43,6 @@ export interface ResticCommand {
 }
 
 const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
-const minMinorVersion = 14;
 const maxErrorLines = 8;
 
 /**
@@ -125,7 +124,9 @@ export class Restic {
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
     // not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
-    const confinementArgs = isConfined ? ["unshare", "--mount", "sh", "-c", volumeConfinementScript, "sh", volume] : [];
+    const confinementArgs = isConfined
+      ? getUnshareCommand("--mount", "sh", "-c", volumeConfinementScript, "sh", volume)
+      : [];
     const exitCode = await runSupervisedProcess({
       argv: [...confinementArgs, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
       env: this.#settings.env,
@@ -175,23 +176,9 @@ export class Restic {
  * Checks that this host has restic and everything else that the backup target requires. Returns restic's minor version.
  */
 async function checkRequirements(targetUrl: string, env: Readonly<Record<string, string>>): Promise<number> {
-  const readVersion = async (program: string, flag: string, packages: string): Promise<string> => {
-    try {
-      return (await promisify(execFile)(program, [flag], { env })).stdout;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      throw new Error(`${program} is not installed on this node: install the package ${packages}`);
-    }
-  };
-  const version = await readVersion("restic", "version", '"restic"');
-  const [, major, minor] = /^restic (\d+)\.(\d+)/.exec(version) ?? [];
-  const minorVersion = major === "0" ? Number(minor) : Number.POSITIVE_INFINITY;
-  if (minorVersion < minMinorVersion)
-    throw new Error(
-      `this node has restic 0.${minor}: install restic 0.${minMinorVersion} or later, such as the binary from https://github.com/restic/restic/releases if this distribution has no newer package`,
-    );
+  const minorVersion = await requireRestic(env);
   const kind = getTargetKind(targetUrl);
-  if (kind === "sftp") await readVersion("ssh", "-V", '"openssh-client" or "openssh-clients"');
+  if (kind === "sftp") await readVersion(["ssh", "-V"], '"openssh-client" or "openssh-clients"', env);
   if (kind === "directory") await checkDirectory(targetUrl);
   return minorVersion;
 }
