@@ -88,7 +88,7 @@ beforeAll(async () => {
   // restore is then expected to complete.
   await skein("swarm", "update", "--dispatcher-heartbeat", "10s");
   mkdirSync(`${directory}/target`);
-  await skein("backup", "target", "add", "nas", `${directory}/target`);
+  await skein("backup", "target", "add", "--allow-local", "nas", `${directory}/target`);
   const db = {
     image: databaseImage,
     command: ["sh", "-c", writer],

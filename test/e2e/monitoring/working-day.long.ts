@@ -120,6 +120,7 @@ describe("an admin", () => {
     await admin.field("Name").fill("nas");
     await admin.field("Type").selectOption("directory");
     await admin.field("URL").fill(backupDirectory);
+    await admin.dialog.getByLabel("Allow the nodes' own disks").check();
     await admin.dialog.getByLabel("I have stored the key").check();
     await admin.submit();
     await backUpAndRestore(admin, blog);

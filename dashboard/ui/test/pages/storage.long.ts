@@ -425,6 +425,7 @@ describe("all storage pages", () => {
       "Prune",
       "Remove",
       "Restore",
+      "Use another service's backup",
       "Verify",
     ]);
   });

@@ -116,6 +116,8 @@ export async function backUpAndRestore(user: Session, { name }: Stack): Promise<
 
   await runInContainers(service, "cd /data; echo garbage >orders; rm blob; touch added");
   expect(await readData()).not.toEqual(original);
+  await user.press("Use another service's backup");
+  await user.press("Cancel");
   await user.press("Restore");
   await user.dialog.getByText(new RegExp(`All data in ${name}_data on w[12] is replaced`)).waitFor();
   await user.submit();

@@ -93,6 +93,7 @@ export function TargetDialog({
   const [keep, setKeep] = useState(target?.ClusterKeep ?? "");
   const [key, setKey] = useState("");
   const [skipsCheck, setSkipsCheck] = useState(false);
+  const [allowsLocal, setAllowsLocal] = useState(target?.AllowLocal === true);
   const fields = credentialFields.filter((field) => field.kind === kind);
   const filledFields = fields.filter((field) => credentials[field.name]);
   const keepsCredentials = target?.Kind === kind;
@@ -104,11 +105,15 @@ export function TargetDialog({
     }),
     ...(schedule !== (target?.ClusterSchedule ?? "") && { ClusterSchedule: schedule }),
     ...(schedule !== "" && keep !== (target?.ClusterKeep ?? "") && { ClusterKeep: keep }),
+    // A new URL resets the setting, so it is sent again.
+    ...(kind === "directory" &&
+      allowsLocal !== (url === target?.URL && target.AllowLocal === true) && { AllowLocal: allowsLocal }),
   };
   const flags = [
     ...filledFields.flatMap((field) => [field.flag, "file" in field ? field.file : credentials[field.name]]),
     ...(body.ClusterSchedule === undefined ? [] : ["--cluster-schedule", schedule]),
     ...(body.ClusterKeep === undefined ? [] : ["--cluster-keep", keep]),
+    body.AllowLocal !== undefined && `--allow-local=${body.AllowLocal}`,
     skipsCheck && "--skip-check",
   ];
   const renderCredential = (field: CredentialField): ReactNode => (
@@ -161,6 +166,14 @@ export function TargetDialog({
         value={url}
         set={setUrl}
       />
+      {kind === "directory" && (
+        <CheckboxField
+          label="Allow the nodes' own disks"
+          hint="Raises no alert if the directory is not shared storage."
+          value={allowsLocal}
+          set={setAllowsLocal}
+        />
+      )}
       {fields.length > 0 && (
         <div className="columns">{fields.filter((field) => field.isRequired).map(renderCredential)}</div>
       )}
