@@ -1,13 +1,9 @@
-import { grpcRouteRules, grpcTaskRules } from "./grpc-rules.ts";
 import { getCheckerLinkFile } from "./password-check.ts";
 import type { ProxyRoute } from "./proxy-state.ts";
 
 /** The backend settings of a route that require a reload, because HAProxy's runtime API cannot change them. */
 export interface BackendRules {
-  /** The edge's rules, which may respond to the request. */
   readonly lines: readonly string[];
-  /** The router's rules, which change how the request is sent to a task. */
-  readonly taskLines?: readonly string[];
   /** Set if the route requires basic authentication. See `password-check.ts`. */
   readonly checkerLinkFile?: string;
   readonly maintenancePage?: string;
@@ -25,7 +21,6 @@ const defaultMaintenancePage =
 export function getBackendRules(route: ProxyRoute): BackendRules {
   const { users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2 } = route;
   const lines: string[] = [];
-  const taskLines: string[] = [];
   if (redirectTo !== undefined) {
     lines.push(`http-request redirect prefix %[var(txn.scheme)]://${redirectTo} code 308`);
   }
@@ -42,24 +37,21 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     lines.push(`http-request redirect location ${path}/?%[query] code 308 if ${isBarePrefix} { query -m found }`);
     lines.push(`http-request redirect location ${path}/ code 308 if ${isBarePrefix}`);
     // Only a trusted proxy can have set this header.
-    taskLines.push(`http-request set-header X-Forwarded-Prefix %[req.hdr(x-forwarded-prefix),rtrim(/)]${path}`);
-    taskLines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
+    lines.push(`http-request set-header X-Forwarded-Prefix %[req.hdr(x-forwarded-prefix),rtrim(/)]${path}`);
+    lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
   }
   if (isSticky === true) {
     // With `dynamic`, HAProxy derives the cookie value from the task's address, so the cookie is valid on every node.
-    taskLines.push(`cookie skein${path.replace(/\W/g, "_")}affinity insert indirect nocache httponly dynamic`);
-    taskLines.push("dynamic-cookie-key skein");
+    lines.push(`cookie skein${path.replace(/\W/g, "_")}affinity insert indirect nocache httponly dynamic`);
+    lines.push("dynamic-cookie-key skein");
   }
   if (isHttp2 === true) {
     // HAProxy sends the `:authority` pseudo-header, which gRPC servers require, only if the URI is absolute.
-    taskLines.push("http-request set-uri %[req.hdr(x-forwarded-proto)]://%[req.fhdr(host)]%[pathq]");
-    lines.push(...grpcRouteRules);
-    taskLines.push(...grpcTaskRules);
-    taskLines.push("default-server proto h2");
+    lines.push("http-request set-uri %[req.hdr(x-forwarded-proto)]://%[req.fhdr(host)]%[pathq]");
+    lines.push("default-server proto h2");
   }
   return {
     lines,
-    ...(taskLines.length > 0 && { taskLines }),
     ...(users !== undefined && { checkerLinkFile: getCheckerLinkFile(route.id) }),
     ...(maintenancePage !== undefined && { maintenancePage: maintenancePage || defaultMaintenancePage }),
   };

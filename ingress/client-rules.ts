@@ -3,10 +3,7 @@ import type { ProxyState } from "./proxy-state.ts";
 /** The number of X-Forwarded-For entries that are checked, starting from the last entry. */
 const forwardedHops = [1, 2, 3, 4];
 
-/**
- * Returns the rules that determine the client's address and scheme, and replace the headers that a client could forge.
- * The router reads the results from X-Real-IP and X-Forwarded-Proto.
- */
+/** Returns the rules that determine the client's address and scheme, and replace the headers that a client could forge. */
 export function renderClientRules({ trustedProxies, expectsProxyProtocol }: ProxyState): readonly string[] {
   const hasTrustedProxies = trustedProxies.length > 0;
   const trustedProxyRules = [

@@ -1,28 +1,21 @@
 import { getAllowListFile } from "./allow-list.ts";
 import { renderClientRules } from "./client-rules.ts";
-import { type Backend, getTaskBackendName, type Layout } from "./layout.ts";
+import type { Backend, Layout } from "./layout.ts";
+import {
+  noResponseBackendRules,
+  noResponseFrontendRules,
+  noResponseScriptFile,
+  responseTimeoutMs,
+} from "./no-response.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
+import { upgradeTable } from "./statistics.ts";
 import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-guard.ts";
 
 /*
  * The generated configuration uses only features of HAProxy 2.4, which is the oldest version in any supported Linux
  * distribution.
- *
- * Every request passes through HAProxy twice. The edge accepts clients, selects the route, and sends every response
- * that needs no task. For each other request, it opens a new Unix socket connection to the router, which selects the
- * task. There are two reasons:
- *
- * - If a task closes its connection without a response, HAProxy often closes the client's connection or sends
- *   REFUSED_STREAM, and logs nothing. Clients then send the request again, even a POST. Releases before April 2024 send
- *   status 502 only for the first request of a client's HTTP/1 connection, which holds in the router. Later releases
- *   send it only if the connection to the server is new, which holds in the edge.
- * - HAProxy has one retry counter for all kinds of failure. The router retries failed connections many times, because
- *   nothing has been sent. The edge repeats an idempotent request once.
- *
- * After a reload, the edge of an old worker connects to the newest router, whose backends have other names. The edge
- * therefore identifies the route by a key that is derived from the route's ID.
  */
 
 export interface ConfigOptions {
@@ -47,59 +40,10 @@ export const accessLogRing = "access";
  */
 const maxConnections = 30_000;
 
-const commonDefaults = [
-  "mode http",
-  `maxconn ${maxConnections}`,
-  "timeout connect 2s",
-  "timeout http-request 15s",
-  "timeout http-keep-alive 75s",
-  // Event streams, gRPC streams and WebSockets may be idle for a long time.
-  "timeout client 1h",
-  "timeout server 1h",
-  "timeout tunnel 1h",
-  "timeout client-fin 30s",
-  // Cancel and log a request as soon as its client has left, even if the task never responds.
-  "option abortonclose",
-];
-
-const logSettings = [
-  `log ring@${accessLogRing} len 2048 local0`,
-  "option dontlognull",
-  'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts %B %Ta %si %HM %{+E}[var(txn.url)]"',
-];
-
-/** Carries the route's key from the edge to the router. */
-const routeHeader = "skein-route";
-
 /** Load balancers can request this path with any host name, or with none. */
 const healthPath = "/.well-known/skein/health";
 
-/**
- * The router sends this response instead of status 502, so that the edge does not repeat a request to which the task
- * itself responded with 502. `retry-on` accepts only a few status codes. Of these, 425 already asks for a repetition.
- */
-const noResponseStatus = 425;
-const noResponseHeader = "skein-no-response";
-const isNoResponse = `{ res.hdr(${noResponseHeader}) -m found }`;
-/**
- * A request with a body is never repeated. HAProxy 2 skips the edge's response rules if the router closes the connection
- * during an upload, so the client would get the internal status.
- */
-const isRepeatable =
-  "{ method GET HEAD OPTIONS PUT DELETE } !{ req.hdr_val(content-length) gt 0 } !{ req.hdr(transfer-encoding) -m found }";
-export const noResponseFile = "no-response.http";
-const noResponseBody = "502 Bad Gateway: the application sent no valid response\n";
-export const noResponseMessage = [
-  `HTTP/1.1 ${noResponseStatus} Too Early`,
-  `${noResponseHeader}: 1`,
-  "content-type: text/plain",
-  "cache-control: no-store",
-  `content-length: ${noResponseBody.length}`,
-  "",
-  noResponseBody,
-].join("\r\n");
-
-/** Renders the global settings and the edge's frontend. If this text changes, HAProxy has to be reloaded. */
+/** Renders the global settings and the frontend. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
   const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
   // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context for every certificate on every
@@ -107,12 +51,11 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   const mapFile = `${configDirectory}/${routeMapFile}`;
+  const hasPasswords = state.routes.some(({ users }) => users !== undefined);
   return [
     renderSection("global", [
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
-      `maxconn ${2 * maxConnections}`,
-      // Accept the edge's connections as fast as it opens them. If the router's backlog is full, requests fail.
-      "tune.maxaccept -1",
+      `maxconn ${maxConnections}`,
       // The headers of a message must fit into one buffer. This size leaves room for 32 KiB, plus HAProxy's overhead
       // per header and the headers that the proxy adds.
       "tune.bufsize 40960",
@@ -129,61 +72,30 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "ssl-default-bind-options ssl-min-ver TLSv1.2",
       "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
       "ssl-load-extra-files none",
-      ...(state.routes.some(({ users }) => users !== undefined) ? [renderPasswordScriptLine(configDirectory)] : []),
+      // A script per thread needs no lock. But the password script has a shared cache, and HAProxy 2 crashes if a request
+      // uses both kinds of script.
+      `${hasPasswords ? "lua-load" : "lua-load-per-thread"} ${configDirectory}/${noResponseScriptFile}`,
+      ...(hasPasswords ? [renderPasswordScriptLine(configDirectory)] : []),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
     renderSection("defaults", [
-      ...commonDefaults,
-      "retries 1",
-      `retry-on ${noResponseStatus} empty-response`,
-      // Pooled connections to the router would save CPU time. But a reload closes them, and HAProxy 2 does not retry
-      // after a connection reset, so requests would fail.
-      "option http-server-close",
-      "http-reuse never",
-      // The router's timeout must expire first, so that the access log shows status 504.
-      "timeout server 61m",
-    ]),
-    renderSection("frontend edge", [
-      bind(httpPort),
-      `${bind(httpsPort)} ${tls}`,
-      ...logSettings,
-      ...renderClientRules(state),
-      ...renderHealthRules(mapFile),
-      ...renderRoutingRules(state, mapFile),
-      `http-request set-header ${routeHeader} %[var(txn.backend),field(2,:)]`,
-      `http-request disable-l7-retry unless ${isRepeatable}`,
-      ...uploadFrontendRules,
-      // The router has logged every request to which it responds.
-      "http-response set-log-level silent",
-      // Do not use `return`. While the request is incomplete, HAProxy 2 would send REFUSED_STREAM instead.
-      `http-response set-status 502 if ${isNoResponse}`,
-      `http-response del-header ${noResponseHeader}`,
-      "use_backend %[var(txn.backend),field(1,:)]",
-      "default_backend not-found",
-    ]),
-    renderSection(`backend ${httpsRedirectBackend}`, [
-      `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
-    ]),
-    renderSection("backend not-found", [
-      'http-request return status 404 content-type text/plain string "404 page not found\\n"',
-    ]),
-    renderSection(`backend ${uploadTable.name}`, [uploadTable.line]),
-  ].join("");
-}
-
-/** Renders the edge's backends, and then the router with its own defaults and backends. */
-export function renderBackends(layout: Layout, configDirectory: string, routerSocket: string): string {
-  return [
-    ...layout.map((backend) => renderRouteBackend(backend, configDirectory, routerSocket)),
-    renderSection("defaults", [
-      ...commonDefaults,
+      "mode http",
+      `log ring@${accessLogRing} len 2048 local0`,
       "balance roundrobin",
+      "timeout connect 2s",
+      "timeout http-request 15s",
+      "timeout http-keep-alive 75s",
+      // Event streams, gRPC streams and WebSockets may be idle for a long time.
+      "timeout client 1h",
+      `timeout server ${responseTimeoutMs}ms`,
+      "timeout tunnel 1h",
+      "timeout client-fin 30s",
+      // Cancel and log a request as soon as its client has left, even if the task never responds.
+      "option abortonclose",
       "retries 10",
       "option redispatch 1",
-      "retry-on conn-failure",
-      `errorfile 502 ${configDirectory}/${noResponseFile}`,
-      // Every request is the first on its connection from the edge. By default, HAProxy would open a new connection to
-      // the task for such a request.
+      "retry-on conn-failure empty-response",
+      // By default, HAProxy opens a new connection to the task for the first request of each client connection.
       "http-reuse always",
       // Enable TCP keepalives, because a host that loses power does not close its connections. These options detect the
       // dead connections within seconds, unless data is unacknowledged: see `IngressProxy.abortRequests`. `tcp-ut`
@@ -193,20 +105,33 @@ export function renderBackends(layout: Layout, configDirectory: string, routerSo
       "srvtcpka-intvl 1s",
       "srvtcpka-cnt 3",
     ]),
-    renderSection("frontend router", [
-      `bind unix@${routerSocket} mode 600`,
-      ...logSettings,
-      "http-request set-var(txn.client) req.hdr(x-real-ip)",
-      "http-request set-var(txn.url) base",
-      `http-request set-var(txn.backend) req.hdr(${routeHeader}),map_beg(${configDirectory}/${routeMapFile})`,
-      `http-request del-header ${routeHeader}`,
-      `http-request set-var(txn.is_final) bool(1) unless ${isRepeatable}`,
-      `http-after-response set-status 502 if { var(txn.is_final) -m found } ${isNoResponse}`,
-      `http-after-response del-header ${noResponseHeader} if { var(txn.is_final) -m found }`,
+    renderSection("frontend ingress", [
+      bind(httpPort),
+      `${bind(httpsPort)} ${tls}`,
+      "option dontlognull",
+      'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts/%[var(txn.has_failed)] %B %Ta %si %HM %{+E}[var(txn.url)]"',
+      ...renderClientRules(state),
+      ...renderHealthRules(mapFile),
+      ...renderRoutingRules(state, mapFile),
+      ...noResponseFrontendRules,
+      ...uploadFrontendRules,
+      ...upgradeTable.frontendRules,
       "use_backend %[var(txn.backend)]",
+      "default_backend not-found",
     ]),
-    ...layout.map(renderTaskBackend),
+    renderSection(`backend ${httpsRedirectBackend}`, [
+      `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
+    ]),
+    renderSection("backend not-found", [
+      'http-request return status 404 content-type text/plain string "404 page not found\\n"',
+    ]),
+    renderSection(`backend ${uploadTable.name}`, [uploadTable.line]),
+    renderSection(`backend ${upgradeTable.name}`, [upgradeTable.line]),
   ].join("");
+}
+
+export function renderBackends(layout: Layout, configDirectory: string): string {
+  return layout.map((backend) => renderBackend(backend, configDirectory)).join("");
 }
 
 function renderHealthRules(mapFile: string): readonly string[] {
@@ -278,8 +203,8 @@ const taskOptions = [
   "pool-purge-delay 250ms",
 ].join(" ");
 
-function renderRouteBackend(backend: Backend, configDirectory: string, routerSocket: string): string {
-  const { name, rules } = backend;
+function renderBackend(backend: Backend, configDirectory: string): string {
+  const { name, rules, slots } = backend;
   const { lines, checkerLinkFile, maintenancePage } = rules;
   const page = `${configDirectory}/${getPageFile(backend)}`;
   return renderSection(`backend ${name}`, [
@@ -292,14 +217,7 @@ function renderRouteBackend(backend: Backend, configDirectory: string, routerSoc
         ]),
     ...lines,
     ...uploadBackendRules,
-    `server router unix@${routerSocket}`,
-  ]);
-}
-
-function renderTaskBackend(backend: Backend): string {
-  const { rules, slots } = backend;
-  return renderSection(`backend ${getTaskBackendName(backend)}`, [
-    ...(rules.taskLines ?? []),
+    ...noResponseBackendRules,
     ...slots.map(
       ({ endpoint, isEnabled }, index) =>
         `server s${index} ${endpoint} ${index === 0 ? "backup" : taskOptions}${isEnabled ? "" : " disabled"}`,

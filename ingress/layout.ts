@@ -160,11 +160,6 @@ function getTaskEndpoints({ endpoints }: ProxyRoute): readonly string[] {
   return [...new Set(endpoints.map(({ address, port }) => `${address}:${port}`))];
 }
 
-/** Each `Backend` is rendered twice: with the route's rules for the edge, and with the slots for the router. */
-export function getTaskBackendName({ name }: Pick<Backend, "name">): string {
-  return `${name}-tasks`;
-}
-
 function getSlotName(backend: Backend, index: number): string {
-  return `${getTaskBackendName(backend)}/s${index}`;
+  return `${backend.name}/s${index}`;
 }

@@ -1,9 +1,9 @@
-import { getTaskBackendName, type Layout } from "./layout.ts";
+import type { Layout } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 
 /**
- * Maps "scheme://host/path/" to "backend:route key". HAProxy selects the longest key that is a prefix of the request's
- * URL. The map also holds the router's backend for each route key, and the other settings that change without a reload.
+ * Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's
+ * URL. The map also holds the other settings that change without a reload.
  */
 export type RouteMap = Readonly<Record<string, string>>;
 
@@ -14,21 +14,14 @@ export const challengeResponders = { proxy: "proxy", task: "task" } as const;
 /** The health check fails while this key exists. */
 export const outOfServiceKey = "out-of-service";
 
-export function createRouteMap(
-  { routes, isOutOfService }: ProxyState,
-  layout: Layout,
-  getRouteKey: (id: string) => string,
-): RouteMap {
+export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: Layout): RouteMap {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
   const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
   for (const { id, hosts, path, isHttps, usesAcme } of routes) {
-    const name = backends.get(id);
-    if (name === undefined) continue;
-    const routeKey = getRouteKey(id);
-    map[routeKey] = getTaskBackendName({ name });
-    const backend = `${name}:${routeKey}`;
+    const backend = backends.get(id);
+    if (backend === undefined) continue;
     for (const host of hosts) {
       const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
       // Add an HTTPS entry even for a route without TLS. Otherwise, an HTTPS request for this path would match another

@@ -1,9 +1,20 @@
 import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http/node-status.ts";
 
+/** Counts the responses with status 101 by slot, because HAProxy has no separate counter for them. */
+export const upgradeTable = {
+  name: "upgrades",
+  line: "stick-table type string len 24 size 1m store conn_cnt",
+  frontendRules: [
+    "http-response set-var(txn.slot) srv_name if { status 101 }",
+    "http-response track-sc1 be_name,concat(/,txn.slot) table upgrades if { status 101 }",
+  ],
+} as const;
+
 export interface SlotUsage {
   /** "backend/server". */
   readonly slot: string;
   readonly address: string;
+  readonly port: number;
   readonly connections: number;
 }
 
@@ -37,29 +48,42 @@ export function parseBackendStatistics(csv: string): ReadonlyMap<string, RouteSt
   );
 }
 
-/** Parses the output of `show stat` for the servers of one backend. Skips the placeholder and the disabled slots. */
-export function parseTaskTraffic(csv: string, workerPid: number): readonly TaskTraffic[] {
+/**
+ * Parses the output of `show stat` for the servers of one backend. Skips the placeholder and the disabled slots.
+ * `upgrades` is the output of `show table` for the upgrade table.
+ */
+export function parseTaskTraffic(csv: string, upgrades: string, workerPid: number): readonly TaskTraffic[] {
+  const upgradesBySlot = new Map(
+    [...upgrades.matchAll(/ key=(\S+) .* conn_cnt=(\d+)/g)].map(([, slot, count]) => [slot, Number(count)]),
+  );
   return parseRows(csv)
     .filter((read) => read("bck") === "0" && !read("status").startsWith("MAINT"))
-    .map((read) => ({
-      address: read("addr").split(":")[0] ?? "",
-      epoch: `${workerPid}/${read("pxname")}/${read("svname")}`,
-      attempts: Number(read("stot")),
-      responses: ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].reduce(
+    .map((read) => {
+      const slot = `${read("pxname")}/${read("svname")}`;
+      // Ignore `hrsp_1xx`, which also counts interim responses such as "103 Early Hints".
+      const started = ["2xx", "3xx", "4xx", "5xx", "other"].reduce(
         (sum, kind) => sum + Number(read(`hrsp_${kind}`)),
-        0,
-      ),
-      responses5xx: Number(read("hrsp_5xx")),
-      active: Number(read("scur")),
-      isUnreachable: read("status").startsWith("DOWN"),
-    }));
+        upgradesBySlot.get(slot) ?? 0,
+      );
+      return {
+        address: read("addr").split(":")[0] ?? "",
+        epoch: `${workerPid}/${slot}`,
+        attempts: Number(read("stot")),
+        responses: Math.max(0, started - Number(read("srv_abrt"))),
+        responses5xx: Number(read("hrsp_5xx")),
+        active: Number(read("scur")),
+        isUnreachable: read("status").startsWith("DOWN"),
+      };
+    });
 }
 
 /** Parses the output of `show servers conn`, and returns the routes' slots that have connections in use. */
 export function parseBusySlots(output: string): readonly SlotUsage[] {
   return output.split("\n").flatMap((line) => {
-    const [slot = "", , address = "", , , , used] = line.split(" ", 7);
-    return /\/s\d+$/.test(slot) && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
+    const [slot = "", , address = "", port, , , used] = line.split(" ", 7);
+    return /\/s\d+$/.test(slot) && Number(used) > 0
+      ? [{ slot, address, port: Number(port), connections: Number(used) }]
+      : [];
   });
 }
 
@@ -77,15 +101,12 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
   const [backend = "", seconds, client = "", result = "", bytes, duration, task, method = "", ...url] = line.split(" ");
   const routeId = routeIds.get(backend);
   if (routeId === undefined || url.length === 0) return undefined;
-  const [status, terminationState = ""] = result.split("/");
+  const [status, terminationState = "", hasFailed] = result.split("/");
+  // The script in `no-response.ts` has written its own line for this request.
+  if (hasFailed === "1") return undefined;
   // The status that HAProxy logs for a request without a response depends on its version, so use the termination state.
   const hasClientLeft = /^C[CHQ]/.test(terminationState);
   const hasServerFailed = /^[SK]H/.test(terminationState);
-  // The router has its own line for this request, unless it has closed the connection without a response.
-  const isEdgeLine = task === "unix";
-  if (isEdgeLine && !hasServerFailed) return undefined;
-  // HAProxy 3 logs this for a request that was aborted through the runtime API. The edge has the status that was sent.
-  if (result.startsWith("500/K")) return undefined;
   return {
     routeId,
     time: Math.round(Number(seconds) * 1_000),
@@ -93,7 +114,7 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
     status: hasClientLeft ? -1 : hasServerFailed ? 502 : Number(status),
     bytes: Number(bytes),
     durationMs: Number(duration),
-    taskAddress: task === "-" || isEdgeLine ? undefined : task,
+    taskAddress: task === "-" ? undefined : task,
     method,
     url: url.join(" "),
   };

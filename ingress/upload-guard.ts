@@ -1,10 +1,11 @@
 /*
- * If a task fails while an upload is in progress, HAProxy 2 sends no response. It closes the connection or sends
+ * If a task fails while an upload is in progress, HAProxy 2.4 sends no response. It closes the connection or sends
  * REFUSED_STREAM, and clients send the upload again at once. An upload that crashes its task would crash several tasks.
  *
- * The edge therefore counts the uploads that have ended without a response. For a short time, it responds with status
+ * That version lacks the Lua filters that `no-response.ts` uses.
+ * The proxy therefore counts the uploads that have ended without a response. For a short time, it responds with status
  * 502 to an upload with the same client, URL and size. HAProxy cannot tell whether the client or the task has ended the
- * first upload, so the rule is limited to large bodies and to the affected versions.
+ * first upload, so the rule is limited to large bodies and to the affected version.
  */
 
 const table = "uploads";
@@ -17,7 +18,7 @@ export const uploadTable = {
 } as const;
 
 export const uploadFrontendRules: readonly string[] = [
-  ".if version_before(3.0)",
+  ".if version_before(2.5)",
   `http-request set-var(txn.size) req.hdr_val(content-length) if { req.hdr_val(content-length) gt ${minBodyBytes} }`,
   "acl is_upload var(txn.size) -m found",
   "http-request set-var(txn.upload) url,concat(|,txn.host),concat(|,txn.client),concat(|,txn.size),sha1 if is_upload",

@@ -73,7 +73,6 @@ test("keeps the X-Forwarded-* headers of a trusted proxy, except for spellings w
     x_forwarded_user: "root",
     "x-forwarded_for": "6.6.6.6",
     "x-real-ip": "6.6.6.6",
-    "skein-route": "b1",
   };
   const { body } = await get("http://a.test/app/", {
     headers: { ...kept, ...removed, "x-forwarded-prefix": "/outer/" },
@@ -152,13 +151,58 @@ test("takes the client's address from a PROXY header only if the peer is a trust
 });
 
 test("rejects a large upload with the route's status instead of closing the connection", async () => {
-  const { apply, address, options } = createProxy();
+  const { apply, address, options, proxy } = createProxy();
   const certificate = createCertificate("a.test");
   await apply([createRoute("a.test", [], { allow: [] })], { certificates: [certificate] });
   const client = clients["HTTP/2"]({ origin: `${address}:${options.httpsPort}`, host: "a.test", ca: certificate.pem });
   onTestFinished(client.close);
   for (let count = 0; count < 5; count += 1)
     expect(await client.send({ method: "POST", path: "/", body: Buffer.alloc(2 ** 20) })).toBe(403);
+  await expect.poll(async () => (await proxy.getAccessLog()).map(({ status }) => status)).toEqual(Array(5).fill(403));
+});
+
+test("limits the deliveries and responds when a task fails after an interim response", async () => {
+  const { apply, address, options, proxy } = createProxy();
+  const certificate = createCertificate("a.test");
+  const methods = [];
+  const task = await startTask("", ({ method, url, socket }, response) => {
+    if (url === "/warm-up") return void response.end();
+    methods.push(method);
+    socket.end("HTTP/1.1 103 Early Hints\r\n\r\n");
+  });
+  await apply([createRoute("a.test", [task])], { certificates: [certificate] });
+  const client = clients["HTTP/2"]({ origin: `${address}:${options.httpsPort}`, host: "a.test", ca: certificate.pem });
+  onTestFinished(client.close);
+  await client.send({ method: "POST", path: "/warm-up" });
+  expect([await client.send({ method: "POST", path: "/" }), methods]).toEqual([502, ["POST"]]);
+  await expect.poll(() => proxy.getAccessLog()).toContainEqual(expect.objectContaining({ status: 502 }));
+  await client.send({ method: "GET", path: "/" });
+  expect(methods.length).toBeLessThanOrEqual(3);
+});
+
+test("passes on the status of a streaming gRPC call that the task rejects early", async () => {
+  const { apply, address, options } = createProxy();
+  const task = { address: nextLoopbackAddress(), port: 5_051 };
+  const server = createHttp2Server().on("stream", (stream) => {
+    stream.on("error", () => undefined).respond({ "grpc-status": "16" }, { endStream: true });
+    stream.close();
+  });
+  await once(server.listen(task.port, task.address), "listening");
+  const certificate = createCertificate("grpc.test");
+  await apply([createRoute("grpc.test", [task], { isHttp2: true })], { certificates: [certificate] });
+  const session = connect(`https://${address}:${options.httpsPort}`, { servername: "grpc.test", ca: certificate.pem });
+  onTestFinished(() => {
+    session.destroy();
+    server.close();
+  });
+  const endStreamFlag = 1;
+  for (let count = 0; count < 20; count += 1) {
+    const call = session.request({ ":method": "POST", ":authority": "grpc.test", te: "trailers" });
+    call.on("error", () => undefined).write("message");
+    const [headers, flags] = await once(call, "response");
+    expect([headers["grpc-status"], flags & endStreamFlag]).toEqual(["16", endStreamFlag]);
+    call.destroy();
+  }
 });
 
 test("accepts identical large uploads, both in parallel and one after another", async () => {

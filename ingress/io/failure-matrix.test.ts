@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
@@ -19,7 +18,6 @@ const requests = {
   GET: { method: "GET", isRepeatable: true },
   DELETE: { method: "DELETE", isRepeatable: true },
   POST: { method: "POST", body: Buffer.from("amount=10") },
-  PUT: { method: "PUT", body: Buffer.from("amount=10") },
   "large POST": { method: "POST", body: largeBody },
   "large PUT": { method: "PUT", body: largeBody },
 };
@@ -44,7 +42,6 @@ const failures = {
     other: ["ok"],
   },
   "closes before reading the body": {
-    interruptsUpload: true,
     fail: ({ task }) => task.disconnect(),
     repeatable: failsTwice,
     other: [502],
@@ -76,8 +73,6 @@ const failures = {
     other: [-1],
   },
   "is on a lost node": {
-    isAborted: true,
-    interruptsUpload: true,
     isOnce: true,
     fail: ({ loseNode }) => loseNode(),
     repeatable: [502, "ok"],
@@ -122,7 +117,7 @@ async function startTask(address, protocol, handle) {
   return task;
 }
 
-async function runCell(harness, isHaproxy2, { protocol, request, isReused, failure, path }) {
+async function runCell(harness, { protocol, request, isReused, failure, path }) {
   const { apply, proxy, address, options } = harness;
   const serve = (tasks) =>
     apply([createRoute(host, tasks, { isHttps: true, isHttp2: protocol === "gRPC" })], { certificates: [certificate] });
@@ -141,12 +136,7 @@ async function runCell(harness, isHaproxy2, { protocol, request, isReused, failu
   let failing = Promise.resolve();
   const tasks = await Promise.all(addresses.map((taskAddress) => startTask(taskAddress, protocol, handle)));
   await serve(tasks);
-  const openClients = [];
-  const connect = () => {
-    openClients.push(clients[protocol]({ origin: `${address}:${options.httpsPort}`, host, ca: certificate.pem }));
-    return openClients.at(-1);
-  };
-  const client = connect();
+  const client = clients[protocol]({ origin: `${address}:${options.httpsPort}`, host, ca: certificate.pem });
   try {
     // These requests open the client's connection, and a connection from the proxy to every task.
     for (const _ of isReused ? tasks : []) expect(await client.send({ method: "POST", path: "/warm-up" })).toBe(200);
@@ -154,31 +144,18 @@ async function runCell(harness, isHaproxy2, { protocol, request, isReused, failu
     const status = await client.send({ ...request, path });
     await failing;
     const readLog = async () => (await proxy.getAccessLog()).filter(({ url }) => url === host + path);
-    if (isHaproxy2 && failure.interruptsUpload && request.body === largeBody) {
-      // HAProxy 2 may send no response. Send the upload again, as curl and browsers do. A gRPC call has no
-      // Content-Length header, so the proxy cannot recognize its repetition.
-      const isResent = typeof status === "string" && protocol !== "gRPC";
-      if (isResent) expect(await connect().send({ ...request, path }), path).toBe(502);
-      if (typeof status === "number") expect(status, path).toBe(502);
-      await expect.poll(readLog, { message: path, interval: 5 }).not.toEqual([]);
-      return expect(receivers, path).toHaveLength(1);
-    }
     const ok = protocol === "WebSocket" ? 101 : 200;
     const statuses = (request.isRepeatable ? failure.repeatable : failure.other).map((s) => (s === "ok" ? ok : s));
     if (statuses[0] === -1) expect(status, path).toBeTypeOf("string");
     else expect(status, path).toBe(statuses.at(-1));
     // A WebSocket is logged when both sides have closed it.
     if (status === 101) for (const task of tasks) task.disconnect();
-    const listStatuses = async () => (await readLog()).map((entry) => entry.status);
-    await expect.poll(listStatuses, { message: path, interval: 5 }).toContain(statuses.at(-1));
-    // If a reused connection fails or a node is lost, recent HAProxy versions log only the status that the client got.
     const deliveries = statuses.map((logged, index) => `${receivers[index]} ${logged}`).sort();
     const listDeliveries = async () => (await readLog()).map((entry) => `${entry.taskAddress} ${entry.status}`).sort();
-    if (!isReused && !failure.isAborted)
-      await expect.poll(listDeliveries, { message: path, interval: 5 }).toEqual(deliveries);
+    await expect.poll(listDeliveries, { message: path, interval: 5 }).toEqual(deliveries);
     expect(receivers, path).toHaveLength(statuses.length);
   } finally {
-    for (const open of openClients) open.close();
+    client.close();
     for (const task of tasks) task.crash();
   }
 }
@@ -190,12 +167,11 @@ test.each(Object.keys(clients))(
   "limits the deliveries of a %s request, responds, and logs it when a task fails",
   async (protocol) => {
     const harness = createProxy();
-    const isHaproxy2 = /version 2\./.test(execFileSync(harness.options.binary, ["-v"]).toString());
     for (const [failureName, failure] of Object.entries(failures)) {
       for (const name of requestsByProtocol[protocol]) {
         for (const isReused of [false, true]) {
           const path = `/${name}/${isReused ? "reused" : "new"}/${failureName}`.replaceAll(" ", "-");
-          await runCell(harness, isHaproxy2, { protocol, request: requests[name], isReused, failure, path });
+          await runCell(harness, { protocol, request: requests[name], isReused, failure, path });
         }
       }
     }

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { IngressProxy } from "./proxy.ts";
 import { createProxy, createRoute, startTask } from "./test/harness.ts";
 
@@ -19,21 +19,36 @@ async function startFromCopies() {
   writeFileSync(binary, `#!/bin/sh\nLD_LIBRARY_PATH=${directory} exec ${files.binary} "$@"\n`, { mode: 0o755 });
   const proxy = new IngressProxy({ ...options, binary });
   const serve = async (name: string) =>
-    proxy.apply({ routes: [createRoute("a.test", [await startTask(name)])], certificates: [], trustedProxies: [] });
+    proxy.apply({
+      routes: [createRoute("a.test", [await startTask(name)]), createRoute("b.test", [], { users: ["ann:$6$a$b"] })],
+      certificates: [],
+      trustedProxies: [],
+    });
   await serve("first");
-  return { files, proxy, serve, get, getWorkerPid, warnings };
+  const passwords = `${options.directory}/config-passwords`;
+  const listCheckerPids = () =>
+    readdirSync(passwords).flatMap((file) =>
+      file.endsWith(".pid") ? readFileSync(`${passwords}/${file}`, "utf8") : [],
+    );
+  onTestFinished(() => proxy.remove());
+  return { listCheckerPids, files, proxy, serve, get, getWorkerPid, warnings };
 }
 
-test.each(["binary", "library"] as const)("reloads HAProxy when a package update replaces its %s", async (kind) => {
-  const { files, proxy, serve, get, getWorkerPid } = await startFromCopies();
-  expect(await proxy.isHealthy()).toBe(true);
-  copyFileSync(files[kind], `${files[kind]}.new`);
-  renameSync(`${files[kind]}.new`, files[kind]);
-  expect(await proxy.isHealthy()).toBe(false);
-  await serve("second");
-  expect(readFileSync(`/proc/${getWorkerPid()}/maps`, "utf8")).toContain(`${files[kind]}\n`);
-  expect([await proxy.isHealthy(), (await get("http://a.test/")).body]).toEqual([true, "second /"]);
-});
+test.each(["binary", "library"] as const)(
+  "reloads HAProxy and its password checkers when a package update replaces its %s",
+  async (kind) => {
+    const { files, proxy, serve, get, getWorkerPid, listCheckerPids } = await startFromCopies();
+    const [checker] = listCheckerPids();
+    expect(await proxy.isHealthy()).toBe(true);
+    copyFileSync(files[kind], `${files[kind]}.new`);
+    renameSync(`${files[kind]}.new`, files[kind]);
+    expect(await proxy.isHealthy()).toBe(false);
+    await serve("second");
+    expect(readFileSync(`/proc/${getWorkerPid()}/maps`, "utf8")).toContain(`${files[kind]}\n`);
+    expect([await proxy.isHealthy(), (await get("http://a.test/")).body]).toEqual([true, "second /"]);
+    await expect.poll(listCheckerPids).toEqual([expect.not.stringMatching(`^${checker}$`)]);
+  },
+);
 
 test("keeps updating the running HAProxy while its binary is missing", async () => {
   const { files, proxy, serve, get, warnings } = await startFromCopies();

@@ -26,8 +26,7 @@ export class HaproxyUpdates {
   async needsReload(workerPid: number): Promise<boolean> {
     if (workerPid === this.#outdatedWorkerPid) return true;
     if (this.#lastFailure !== undefined && performance.now() < this.#lastFailure.at + recheckDelayMs) return false;
-    // The read fails if the worker has exited, which the caller's next check detects.
-    const file = findReplacedCode(await readFile(`/proc/${workerPid}/maps`, "utf8").catch(() => ""));
+    const file = findReplacedCode(await readMappings(workerPid));
     if (file === undefined) return false;
     const reason = await this.#process.checkConfig();
     if (reason === undefined) {
@@ -40,6 +39,18 @@ export class HaproxyUpdates {
     this.#lastFailure = { at: performance.now(), reason };
     return false;
   }
+
+  /** Returns the inodes of the worker's binary and libraries. They change with the first reload after a package update. */
+  async getCodeId(workerPid: number | undefined): Promise<string> {
+    const mappings = workerPid === undefined ? "" : await readMappings(workerPid);
+    const inodes = [...mappings.matchAll(/^\S+ r-xp \S+ \S+ (\d+) +\/(?!memfd:|dev\/)/gm)].map(([, inode]) => inode);
+    return [...new Set(inodes)].sort().join();
+  }
+}
+
+/** Returns an empty text if the worker has exited, which the next health check detects. */
+function readMappings(pid: number): Promise<string> {
+  return readFile(`/proc/${pid}/maps`, "utf8").catch(() => "");
 }
 
 /**

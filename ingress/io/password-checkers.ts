@@ -27,7 +27,7 @@ const restartDelayMs = 10_000;
 
 /**
  * Runs a checker process for each distinct password file, as described in `password-check.ts`. A checker is named after
- * the digest of its users. Like the proxy, the checkers keep running while `skeind` restarts.
+ * the digest of its users and of the installed HAProxy. Like the proxy, the checkers keep running while `skeind` restarts.
  */
 export class PasswordCheckers {
   readonly #options: PasswordCheckerOptions;
@@ -47,14 +47,15 @@ export class PasswordCheckers {
 
   /**
    * Starts the missing checkers, without waiting for them. A route keeps its previous checker until the new checker has
-   * loaded its users. Returns the routes whose checker has failed to start.
+   * loaded its users. Returns the routes whose checker has failed to start. All checkers are replaced when `codeId`
+   * changes: see `HaproxyUpdates.getCodeId`.
    */
-  update(routes: readonly ProxyRoute[]): readonly Rejection[] {
+  update(routes: readonly ProxyRoute[], codeId: string): readonly Rejection[] {
     const usersByChecker = new Map<string, readonly string[]>();
     this.#checkersByRoute = new Map(
       routes.flatMap(({ id, users }) => {
         if (users === undefined) return [];
-        const checker = hash("sha256", users.join("\n")).slice(0, 20);
+        const checker = hash("sha256", [codeId, ...users].join("\n")).slice(0, 20);
         usersByChecker.set(checker, users);
         return [[id, checker] as const];
       }),

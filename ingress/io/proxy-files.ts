@@ -11,15 +11,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { formatAllowList, getAllowListFile } from "../allow-list.ts";
-import {
-  certificateListFile,
-  getPageFile,
-  noResponseFile,
-  noResponseMessage,
-  renderBackends,
-  routeMapFile,
-} from "../haproxy-config.ts";
+import { certificateListFile, getPageFile, renderBackends, routeMapFile } from "../haproxy-config.ts";
 import type { Layout } from "../layout.ts";
+import { noResponseScript, noResponseScriptFile } from "../no-response.ts";
 import { passwordScript, passwordScriptFile } from "../password-check.ts";
 import type { ProxyCertificate } from "../proxy-state.ts";
 import { formatRouteMap, type RouteMap } from "../route-map.ts";
@@ -83,8 +77,8 @@ export class ProxyFiles {
     }
     files.set(`${directory}/${passwordScriptFile}`, passwordScript);
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
-    files.set(`${directory}/${noResponseFile}`, noResponseMessage);
-    files.set(this.configFile, frontend + renderBackends(layout, directory, `${this.runDirectory}/router.sock`));
+    files.set(`${directory}/${noResponseScriptFile}`, noResponseScript);
+    files.set(this.configFile, frontend + renderBackends(layout, directory));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
     this.#usedPaths = new Set(files.keys());
   }

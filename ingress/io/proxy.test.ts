@@ -307,11 +307,32 @@ test("sends requests to a task again when its port accepts connections", async (
     .toMatchObject([{ address: task.address, responses: 1, isUnreachable: false }]);
 });
 
+test("counts complete responses and upgrades as a task's responses, but not interim or truncated responses", async () => {
+  const { apply, get, proxy, address, options } = createProxy();
+  const task = await startTask("", ({ url, socket }, response) => {
+    if (url === "/truncated") socket.end("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf");
+    else if (url === "/interim") socket.end("HTTP/1.1 103 Early Hints\r\n\r\n");
+    else response.writeEarlyHints({ link: "</a>; rel=preload" }, () => response.end());
+  });
+  new WebSocketServer({ server: task.server });
+  await apply([createRoute("shop.test", [task])]);
+  const socket = new WebSocket(`ws://${address}:${options.httpPort}/`, { headers: { host: "shop.test" } });
+  await once(socket, "open");
+  socket.close();
+  for (const path of ["a", "b"]) await get(`http://shop.test/${path}`);
+  const readCounters = () => proxy.getTaskTraffic("shop.test");
+  await expect.poll(readCounters).toMatchObject([{ attempts: 3, responses: 3, active: 0 }]);
+  for (const path of ["truncated", "interim"])
+    await get(`http://shop.test/${path}`, { method: "POST" }).catch(() => undefined);
+  await expect.poll(readCounters).toMatchObject([{ attempts: 5, active: 0 }]);
+  expect((await readCounters())[0].responses).toBeLessThanOrEqual(3);
+});
+
 test("aborts only the requests to the given tasks, even if they were opened before a reload", async () => {
   const { apply, get, proxy } = createProxy();
   const [lost, slow] = [await startSlowTask(), await startSlowTask()];
   await apply([createRoute("a.test", [lost.task]), createRoute("b.test", [slow.task])]);
-  const responses = Promise.all([get("http://a.test/"), get("http://b.test/")]);
+  const responses = Promise.all([get("http://a.test/", { method: "POST" }), get("http://b.test/")]);
   const [, release] = await Promise.all([lost.arrived, slow.arrived]);
   // The new worker assigns the backends to the routes in the opposite order.
   await apply([
@@ -321,5 +342,5 @@ test("aborts only the requests to the given tasks, even if they were opened befo
   await expect.poll(() => proxy.abortRequests(new Set([lost.task.address]))).toBeUndefined();
   await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set([slow.task.address]));
   release();
-  expect((await responses).map(({ body }) => body)).toEqual(["new /", "slow"]);
+  expect((await responses).map(({ status }) => status)).toEqual([502, 200]);
 });

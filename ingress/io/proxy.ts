@@ -15,7 +15,7 @@ import {
   renderFrontend,
   routeMapFile,
 } from "../haproxy-config.ts";
-import { createLayout, getTaskBackendName, type Layout, updateLayout } from "../layout.ts";
+import { createLayout, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
 import {
@@ -25,8 +25,10 @@ import {
   parseStreamIds,
   parseTaskTraffic,
   type SlotUsage,
+  upgradeTable,
 } from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
+import { destroyConnections } from "./destroy-connections.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { HaproxyUpdates } from "./haproxy-updates.ts";
 import { PasswordCheckers } from "./password-checkers.ts";
@@ -98,7 +100,7 @@ export class IngressProxy {
     };
     return [
       ...rejections,
-      ...this.#passwordCheckers.update(state.routes),
+      ...this.#passwordCheckers.update(state.routes, await this.#updates.getCodeId(this.#appliedSnapshot?.workerPid)),
       ...state.routes.flatMap((route) => listRejections("route", route.id, route)),
       ...state.certificates.flatMap((certificate) => listRejections("certificate", certificate.host, certificate)),
     ];
@@ -130,8 +132,13 @@ export class IngressProxy {
    * a failed node, because the kernel retransmits unacknowledged data for about 15 minutes. Throws during a reload.
    */
   async abortRequests(addresses: ReadonlySet<string>): Promise<void> {
-    for (const { workerPid, slot, address } of await this.#listBusySlots()) {
+    const destroyed = new Set<string>();
+    for (const { workerPid, slot, address, port } of await this.#listBusySlots()) {
       if (!addresses.has(address)) continue;
+      const endpoint = `${address}:${port}`;
+      if (await destroyConnections(endpoint)) destroyed.add(endpoint);
+      if (destroyed.has(endpoint)) continue;
+      // This is only a fallback, because HAProxy 3 does not repeat the requests that these commands abort.
       const send = (command: string): Promise<string> => this.#process.sendToWorker(workerPid, command);
       if ((await send(`shutdown sessions server ${slot}`)).trim() === "") continue;
       // An old worker rejects that command, because its backends are stopped.
@@ -158,11 +165,12 @@ export class IngressProxy {
     if (applied === undefined) return [];
     const commands = applied.layout
       .filter(({ routeId, isRetired }) => isRetired !== true && routeId?.startsWith(routeIdPrefix) === true)
-      .map((backend) => `show stat ${getTaskBackendName(backend)} 4 -1`);
-    const output = await sendCommand(this.#process.runtimeSocket, ["show info", ...commands].join(";"));
+      .map(({ name }) => `show stat ${name} 4 -1`);
+    const script = ["show info", `show table ${upgradeTable.name}`, ...commands].join(";");
+    const output = await sendCommand(this.#process.runtimeSocket, script);
     const [info = "", ...tables] = output.split(/^(?=# pxname)/m);
     if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
-    return tables.flatMap((csv) => parseTaskTraffic(csv, applied.workerPid));
+    return tables.flatMap((csv) => parseTaskTraffic(csv, info, applied.workerPid));
   }
 
   /** Returns the statistics of each route, by route ID. */
@@ -202,9 +210,7 @@ export class IngressProxy {
     ).split("\n\n");
     if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
     const routeIds = new Map(
-      applied.layout.flatMap(({ name, routeId }) =>
-        routeId === undefined ? [] : [name, getTaskBackendName({ name })].map((key) => [key, routeId] as const),
-      ),
+      applied.layout.flatMap(({ name, routeId }) => (routeId === undefined ? [] : [[name, routeId] as const])),
     );
     return lines.flatMap((block) => block.split("\n")).flatMap((line) => parseAccessLogLine(line, routeIds) ?? []);
   }
@@ -212,7 +218,7 @@ export class IngressProxy {
   /** Stops HAProxy, which closes all its connections, and deletes its files. */
   async remove(): Promise<void> {
     await this.#process.stop();
-    this.#passwordCheckers.update([]);
+    this.#passwordCheckers.update([], "");
     this.#files.remove();
     this.#appliedSnapshot = undefined;
     this.#countersBeforeReload = new Map();
@@ -346,7 +352,7 @@ export class IngressProxy {
     return {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),
       layout,
-      routeMap: createRouteMap(state, layout, getRouteKey),
+      routeMap: createRouteMap(state, layout),
       certificates: Object.fromEntries(state.certificates.map(({ host, pem }) => [host, hash("sha256", pem)])),
     };
   }
@@ -363,9 +369,4 @@ export class IngressProxy {
  */
 function getFingerprint(item: RouteOrCertificate): string {
   return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));
-}
-
-/** Identifies a route between the edge and the router. Unlike a backend name, the key is never reused for another route. */
-function getRouteKey(id: string): string {
-  return hash("sha256", id).slice(0, 24);
 }

@@ -206,6 +206,22 @@ describe("automatic promotion", () => {
     expect(getFailure(fixture)).toBe("canary failed: 10 of 12 requests got no response (limit: 5%)");
   });
 
+  test("fails a canary that hangs on every second request while the proxy keeps reloading", async () => {
+    const fixture = await observe();
+    for (let reloads = 2; reloads < 11; reloads += 1) {
+      fixture.counters = {
+        ...fixture.counters,
+        epoch: `${reloads}/b0/s1`,
+        attempts: 4,
+        responses: 2,
+        responses5xx: 0,
+        active: 2,
+      };
+      await fixture.checkAfter(10_000);
+    }
+    expect(getFailure(fixture)).toBe("canary failed: 18 of 36 requests got no response (limit: 5%)");
+  });
+
   test("fails a canary early when it has stopped responding", async () => {
     const fixture = await observe();
     fixture.count({ attempts: 10, active: 10 });

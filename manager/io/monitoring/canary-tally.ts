@@ -19,19 +19,25 @@ export class ProxyTally {
     return sumCounts([this.#finished, ...[...this.#readings.values()].map(({ first, last }) => subtract(last, first))]);
   }
 
-  /** Takes the current counters of the canary tasks. The first reading of each counter is only a baseline. */
+  /** Takes the current counters of the canary tasks. The first reading of a task is only a baseline. */
   addCounters(entries: readonly TaskTraffic[]): void {
     const before = this.#readings;
+    const lastReadings = [...before.values()].map(({ last }) => last);
+    const getBaseline = (entry: TaskTraffic): TaskTraffic => {
+      const ofTask = lastReadings.filter(({ address }) => address === entry.address);
+      const isReloaded = ofTask.length > 0 && ofTask.every((last) => getWorker(last) !== getWorker(entry));
+      return isReloaded ? { ...entry, attempts: 0, responses: 0, responses5xx: 0 } : entry;
+    };
     this.#readings = new Map(
       entries.map((last) => {
         const key = `${last.address} ${last.epoch}`;
-        return [key, { first: before.get(key)?.first ?? last, last }];
+        return [key, { first: before.get(key)?.first ?? getBaseline(last), last }];
       }),
     );
-    // A reload resets the counters, so the outcome of the requests that were waiting stays unknown.
+    // A reload resets the counters, so the outcome of the requests that were waiting stays unknown. They keep counting as
+    // waiting. Otherwise, reloads would hide a task that hangs.
     const ended = [...before].filter(([key]) => !this.#readings.has(key));
-    const endedCounts = ended.map(([, { first, last }]) => ({ ...subtract(last, first), waiting: 0 }));
-    this.#finished = sumCounts([this.#finished, ...endedCounts]);
+    this.#finished = sumCounts([this.#finished, ...ended.map(([, { first, last }]) => subtract(last, first))]);
     this.hasCounters = true;
     this.isUnreachable = entries.some(({ isUnreachable }) => isUnreachable);
   }
@@ -42,6 +48,10 @@ export class ProxyTally {
     const added = { responses: entries.length - failures, errors, failures, waiting: 0 };
     this.#finished = sumCounts([this.#finished, added]);
   }
+}
+
+function getWorker({ epoch }: TaskTraffic): string | undefined {
+  return epoch.split("/")[0];
 }
 
 export function sumCounts(all: readonly RequestCounts[]): RequestCounts {
