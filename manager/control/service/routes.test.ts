@@ -130,8 +130,8 @@ describe("hosts", () => {
     const deployed = (host: string): string => `${inStack("shop")} network=blue ${route(host)}`;
     create("shop_a", deployed("a.test"));
     create("shop_b", deployed("b.test"));
-    expect(update("shop_a", deployed("b.test"))).toMatch(/^ok: .*already in use by service shop_b/);
-    expect(scenario.run("scale shop_b 2")).not.toContain("in use");
+    expect(update("shop_a", deployed("b.test"))).toMatch(/^ok: .*is also routed to service shop_b\. The older /);
+    expect(scenario.run("scale shop_b 2")).not.toContain("routed");
     expect(update("shop_b", deployed("a.test"))).toBe("ok");
     expect(create("mall_a", `${inStack("mall")} network=blue ${route("a.test")}`)).toMatch(/^400 /);
   });

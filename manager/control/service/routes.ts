@@ -40,11 +40,15 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheckOp
   if (blockingConflict !== undefined) throw invalid(blockingConflict);
   const [conflict] = listRouteConflicts(draft, spec, check.service);
   return [
-    ...(conflict === undefined
-      ? []
-      : [`${conflict}. Until that service is also updated, the older of the two services takes precedence`]),
+    ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
   ];
+}
+
+/** Turns a conflict into a notice without a fix, because the deploy may be about to update or remove the other service. */
+function describeHandover(conflict: string): string {
+  const [cause = conflict] = conflict.replace("is already in use by", "is also routed to").split("; use ");
+  return `${cause}. The older of the two services gets the requests until one of them is updated or removed`;
 }
 
 function rejectExclusiveNetwork(draft: Draft, spec: ServiceSpec): void {
