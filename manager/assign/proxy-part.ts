@@ -5,7 +5,7 @@ import { decodeContent } from "../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
 import type { HttpRoute } from "../../model/http/route.ts";
-import { getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
+import { findFallbackPort, getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { canaryLabels } from "../../model/release/canary.ts";
 import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
@@ -129,9 +129,12 @@ function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "cer
   const routes = getRoutes(service).map((route) => ({
     ...route,
     backends: (isPreview(route) ? canaries : tasks)
-      // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
-      .filter((task) => task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task))
-      .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
+      .flatMap((task) => {
+        // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
+        const isUsable = task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task);
+        const port = isUsable ? getTaskPort(service, route, task) : findFallbackPort(service, route, task);
+        return port === undefined ? [] : toBackends(view, task, port);
+      })
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
       .sort(compareByAddress),
   }));

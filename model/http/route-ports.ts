@@ -39,6 +39,19 @@ export function isRouteClosed(service: Service, route: HttpRoute, task: Task): b
   return task.status.closedPorts?.ports.includes(getTaskPort(service, route, task)) === true;
 }
 
+/**
+ * Returns the port that serves the route while the task has yet to open the port that a label change has set. The other
+ * options of the route must be unchanged. Otherwise, the old port could be exposed without its password or allow list.
+ */
+export function findFallbackPort(service: Service, route: HttpRoute, task: Task): number | undefined {
+  const { previousSpec } = service;
+  const { closedPorts } = task.status;
+  if (previousSpec === undefined || closedPorts === undefined || closedPorts.wasOpen === true) return undefined;
+  const previous = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name);
+  if (previous === undefined || closedPorts.ports.includes(previous.port)) return undefined;
+  return isSame({ ...previous, port: route.port }, route) ? previous.port : undefined;
+}
+
 /** Returns `after` with the route ports of all older specs that still have tasks. Call this for every change of spec. */
 export function withOlderRoutePorts(
   view: Pick<View, "tasksOfService">,

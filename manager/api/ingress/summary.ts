@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../model/api/route-responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getRouteId, type HttpRoute } from "../../../model/http/route.ts";
-import { getClosedPorts, isRouteClosed } from "../../../model/http/route-ports.ts";
+import { findFallbackPort, getClosedPorts, isRouteClosed } from "../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../model/http/route-url.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -32,7 +32,11 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
     const tasks = [...view.tasksOfService(service.id)];
     const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
     return routes.map((route): RouteSummary => {
-      const ready = tasks.filter((task) => isReadyBackend(task) && !isRouteClosed(service, route, task)).length;
+      const ready = tasks
+        .filter(isReadyBackend)
+        .filter(
+          (task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined,
+        ).length;
       const portProblems = listPortProblems(service, route, tasks);
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));

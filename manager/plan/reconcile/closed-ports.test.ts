@@ -119,21 +119,28 @@ describe("a closed route port", () => {
     expect([fixture.liveTasks.map(({ id }) => id), fixture.backendPorts]).toEqual([[task?.id], [3000]]);
   });
 
-  test("keeps a label change in progress until the port opens", () => {
+  test("keeps a label change in progress, and the old port in use, until the port opens", () => {
     const fixture = new Fixture();
     fixture.run("update web skein.http.port=81");
     fixture.reportNewest("running", waiting(81));
-    expect([fixture.service.updateStatus?.state, fixture.backendPorts]).toEqual(["updating", []]);
+    expect([fixture.service.updateStatus?.state, fixture.backendPorts]).toEqual(["updating", [3000]]);
     expect(fixture.liveTasks.map((task) => isUpToDate(fixture.world.state, task))).toEqual([false]);
     fixture.reportNewest("running");
     expect([fixture.service.updateStatus?.state, fixture.backendPorts]).toEqual(["completed", [81]]);
+  });
+
+  test("does not expose the old port under other route options", () => {
+    const fixture = new Fixture();
+    fixture.run("update web skein.http.port=81 skein.http.host=public.test");
+    fixture.reportNewest("running", waiting(81));
+    expect(fixture.backendPorts).toEqual([]);
   });
 
   test("does not roll back an old label change when an upgraded node first reports the port", () => {
     const fixture = new Fixture("onfail=rollback");
     fixture.runAll("update web skein.http.port=81", "wait 86400000");
     fixture.reportNewest("running", overdue(81));
-    expect(fixture.routes).toMatchObject([{ Port: 81, Status: "no-backends" }]);
+    expect(fixture.routes).toMatchObject([{ Port: 81, Status: "degraded" }]);
   });
 
   test("affects only its own route, and is reported as a problem", () => {
