@@ -10,7 +10,8 @@ async function startFromCopies() {
   const { options, get, getWorkerPid, warnings } = createProxy();
   const directory = `${dirname(options.directory)}/package`;
   mkdirSync(directory);
-  const installed = execFileSync("sh", ["-c", 'command -v "$0"', options.binary], { encoding: "utf8" }).trim();
+  // `options.binary` may be a script.
+  const installed = execFileSync("sh", ["-c", "command -v haproxy"], { encoding: "utf8" }).trim();
   const [ssl = ""] = /\/\S+\/libssl\.so\S*/.exec(execFileSync("ldd", [installed], { encoding: "utf8" })) ?? [];
   const files = { binary: `${directory}/haproxy`, library: `${directory}/${basename(ssl)}` };
   copyFileSync(installed, files.binary);
