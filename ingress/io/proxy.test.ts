@@ -325,7 +325,7 @@ test("counts complete responses and upgrades as a task's responses, but not inte
   for (const path of ["truncated", "interim"])
     await get(`http://shop.test/${path}`, { method: "POST" }).catch(() => undefined);
   await expect.poll(readCounters).toMatchObject([{ attempts: 5, active: 0 }]);
-  expect((await readCounters())[0].responses).toBeLessThanOrEqual(3);
+  await expect.poll(async () => (await readCounters())[0].responses).toBeLessThanOrEqual(3);
 });
 
 test("aborts only the requests to the given tasks, even if they were opened before a reload", async () => {
