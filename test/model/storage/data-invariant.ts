@@ -12,6 +12,8 @@ export class DataInvariant {
   readonly #latest = new Map<string, number>();
   /** The volumes whose latest data a user has deleted. */
   readonly #deleted = new Set<string>();
+  /** The volumes of which a user has ever deleted a copy. */
+  readonly withDeletedCopy = new Set<string>();
   /** The stack that wrote each version. */
   readonly #owners = [""];
 
@@ -39,6 +41,7 @@ export class DataInvariant {
   /** Deletes a copy as a user would. */
   delete(disk: SimulatedNode, name: string): void {
     disk.volumes.delete(name);
+    this.withDeletedCopy.add(name);
     if (this.locate(name).length === 0) this.#deleted.add(name);
   }
 

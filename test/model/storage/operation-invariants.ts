@@ -65,8 +65,9 @@ export function checkOperationsEnded(state: State, data: DataInvariant): void {
       const sources = (template.ContainerSpec.Mounts ?? []).map(({ Source = "" }) => Source);
       const names = sources.map((source) => source.replace("{{.Task.Slot}}", `${slot}`));
       const isExcluded = names.flatMap((name) => data.locate(name)).some((node) => !allows(template, node));
-      assertInvariant(
-        isExcluded || names.some((name) => data.isDeleted(name)) || status.error === undefined,
+      // Only a user may select another copy in place of a deleted one, even if both have the same data.
+      const isDeleted = names.some((name) => data.isDeleted(name) || (data.withDeletedCopy.has(name) && status.error?.includes("was deleted")));
+      assertInvariant(isExcluded || isDeleted || status.error === undefined,
         `${taskId} cannot start: ${status.error}`,
       );
     }
