@@ -14,7 +14,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
 import {
@@ -30,7 +30,6 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
-import { mayBeRunning } from "./reconcile/down-node.ts";
 
 /**
  * Updates the stored volumes to reflect this cycle's changes to tasks, services and nodes. Runs before any service is
@@ -131,7 +130,7 @@ function updateCopiesForNode(draft: Draft, id: NodeId, now: Instant): void {
   const hasLeft = node === undefined || (node.status.state === "down" && before.status.state !== "down");
   // A task may have started and written data without any report reaching the leader.
   if (hasLeft && before.status.state !== "down")
-    for (const task of draft.base.tasksOfNode(id))
+    for (const task of draft.base.find("task", "withMounts", id))
       if (mayBeRunning(task) && !hasRun(task)) recordPossibleWrites(draft, task, before, now);
   if (hasLeft) for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
   if (node === undefined) dropUnneededCopies(draft, id);

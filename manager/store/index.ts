@@ -60,6 +60,8 @@ export const indexes = {
      * entry from being applied.
      */
     standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
+    /** Tasks that have mounts, by node. */
+    withMounts: ({ spec, nodeId }: Partial<Task>) => (spec?.ContainerSpec?.Mounts === undefined ? undefined : nodeId),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
     address: (task: Task) =>

@@ -260,6 +260,14 @@ export function isLive(task: Task): boolean {
   return isDesiredAlive(task) && !isTerminal(task);
 }
 
+/**
+ * Whether the task may be running. This is true if the node was instructed to start the task and has not reported that
+ * the task terminated.
+ */
+export function mayBeRunning(task: Task): boolean {
+  return isAssigned(task) && !isTerminal(task) && task.desiredState !== "ready" && task.neverStarted !== true;
+}
+
 /** Returns whether this is a prepared replacement task that will start once its predecessor has stopped. */
 export function isSuccessor(task: Task): task is Task & { readonly startAfterTask: TaskId } {
   return task.desiredState === "ready" && task.startAfterTask !== undefined && !isTerminal(task);

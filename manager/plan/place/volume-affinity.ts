@@ -6,7 +6,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getServingService, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
+import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -22,7 +22,6 @@ import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
-import { mayBeRunning } from "../reconcile/down-node.ts";
 import { withBlockedReason } from "./blocked.ts";
 
 /*

@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { getSlotKey } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
@@ -76,12 +76,4 @@ export function isOrphanedAfterTimeout(task: Task, service: Service | undefined)
   if (service === undefined) return true;
   const { kind } = getServiceSettings(service.spec).onLost;
   return kind !== "fence" && !(kind === "keep" && isDesiredAlive(task));
-}
-
-/**
- * Whether the task may be running. This is true if the node was instructed to start the task and has not reported that
- * the task terminated.
- */
-export function mayBeRunning(task: Task): boolean {
-  return isAssigned(task) && !isTerminal(task) && task.desiredState !== "ready" && task.neverStarted !== true;
 }

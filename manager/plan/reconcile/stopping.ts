@@ -4,8 +4,8 @@ import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { getReplacementTime, mayBeRunning } from "./down-node.ts";
+import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
+import { getReplacementTime } from "./down-node.ts";
 
 /*
  * Two tasks in a slot never run concurrently, unless the service uses start-first updates. A new task waits for the old

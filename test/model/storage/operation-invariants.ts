@@ -66,10 +66,9 @@ export function checkOperationsEnded(state: State, data: DataInvariant): void {
       const names = sources.map((source) => source.replace("{{.Task.Slot}}", `${slot}`));
       const isExcluded = names.flatMap((name) => data.locate(name)).some((node) => !allows(template, node));
       // Only a user may select another copy in place of a deleted one, even if both have the same data.
-      const isDeleted = names.some((name) => data.isDeleted(name) || (data.withDeletedCopy.has(name) && status.error?.includes("was deleted")));
-      assertInvariant(isExcluded || isDeleted || status.error === undefined,
-        `${taskId} cannot start: ${status.error}`,
-      );
+      const needsChoice = /was deleted|is outdated/.test(status.error ?? "");
+      const isDeleted = names.some((name) => data.isDeleted(name) || (needsChoice && data.withDeletedCopy.has(name)));
+      assertInvariant(isExcluded || isDeleted || status.error === undefined, `${taskId} cannot start: ${status.error}`);
     }
     const phase = updateStatus?.hold?.phase;
     const needsUser = phase === undefined || phase.endsWith("_failed") || phase === "canary_ready";
