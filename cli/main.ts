@@ -1,4 +1,5 @@
-import { allowSlowHandshakes } from "../base/io/connect-timeout.ts";
+import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
+import { addressAttemptTimeoutMs } from "../base/connect-timeout.ts";
 import { createApi } from "./api/client.ts";
 import { run } from "./run.ts";
 import { createProcessTerminal } from "./terminal.ts";
@@ -11,7 +12,7 @@ process.once("SIGINT", () => {
   setTimeout(() => process.exit(130), interruptGracePeriodMs).unref(); // Exit even if a pending call cannot be aborted.
 });
 
-allowSlowHandshakes();
+setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptTimeoutMs);
 process.exitCode = 1; // This exit code applies if the event loop becomes empty before the command finishes.
 const command = run(process.argv.slice(2), {
   connect: (endpoint, outageOptions) => createApi(endpoint, process.env["DOCKER_API_VERSION"], outageOptions),

@@ -1,7 +1,8 @@
 import { enableCompileCache, flushCompileCache } from "node:module";
+import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { dirname, join } from "node:path";
+import { addressAttemptTimeoutMs } from "../base/connect-timeout.ts";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
-import { allowSlowHandshakes } from "../base/io/connect-timeout.ts";
 import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { createLogger, type Logger } from "../node/log.ts";
@@ -16,7 +17,7 @@ const activatedSocket = new ActivatedSocket(process.env, process.pid);
 
 /** The entry point of `skeind`. The components are created in start.ts. */
 async function main(): Promise<void> {
-  allowSlowHandshakes();
+  setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptTimeoutMs);
   const parsedFlags = parseFlags(process.argv.slice(2), process.env);
   if (parsedFlags.kind === "say") {
     process.stdout.write(parsedFlags.text);

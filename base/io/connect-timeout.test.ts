@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { addressAttemptTimeoutMs } from "./connect-timeout.ts";
+import { addressAttemptTimeoutMs } from "../connect-timeout.ts";
 
 const printTimeoutAtExit = `import net from "node:net";
 process.on("exit", () => console.error("timeout: " + net.getDefaultAutoSelectFamilyAttemptTimeout()));`;

@@ -1,10 +1,10 @@
 import http from "node:http";
 import https from "node:https";
 import tls from "node:tls";
+import { addressAttemptTimeoutMs } from "../connect-timeout.ts";
 import { getErrorMessage } from "../error.ts";
 import { version } from "../version.ts";
 import { abortable } from "./abortable.ts";
-import { addressAttemptTimeoutMs } from "./connect-timeout.ts";
 import { selectProxy } from "./proxy.ts";
 
 export interface OutboundRequestOptions {

@@ -3,8 +3,3 @@
  * by default. That is too short for a distant server, or for a retransmitted SYN.
  */
 export const addressAttemptTimeoutMs = 2_000;
-
-/** Applies `addressAttemptTimeoutMs` to every connection of this process. */
-export function allowSlowHandshakes(): void {
-  process.getBuiltinModule("node:net").setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptTimeoutMs);
-}
