@@ -91,6 +91,18 @@ test.each([
   expect(listHosts(simulation.wait(minuteMs))).toEqual(["w1"]);
 });
 
+test("advises using another node's copy of a deleted volume before it advises a recovery", () => {
+  const simulation = withBackup();
+  simulation.update("replicas=0");
+  simulation.wait(minuteMs);
+  for (const name of ["data", "wal"]) {
+    simulation.node("w1").volumes.delete(name);
+    simulation.node("w2").volumes.set(name, 7);
+  }
+  simulation.wait(minuteMs).update("replicas=1");
+  expect(() => simulation.wait(minuteMs).restore("restoreService", "w1")).toThrow(/volume use .*w2.*service recover/);
+});
+
 describe("a service that is scaled to zero", () => {
   test("keeps its backup status, and can be backed up and restored", () => {
     const simulation = withBackup();

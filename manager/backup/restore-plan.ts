@@ -181,9 +181,11 @@ export function findRestoreNode(view: View, replica: Replica): NodeId | undefine
   if (state.kind === "available") return state.nodeId;
   if (state.kind === "none") return findLiveNode(view, replica);
   const { Name } = replica.service.spec;
-  // Omit the fixes in the cause, because they would suggest abandoning the data before restoring the backup.
-  const [cause] = state.cause.split("; ");
-  const fix = `to start it from a backup, run "skein service recover ${Name} --from-backup"`;
+  // Of the fixes in the cause, keep only the use of another copy, which may be newer than the backup. The other fixes
+  // would suggest abandoning the data before restoring the backup.
+  const [cause, ...fixes] = state.cause.split("; ");
+  const recovery = `to start it from a backup, run "skein service recover ${Name} --from-backup"`;
+  const fix = [...fixes.filter((each) => each.includes("skein volume use")), recovery].join("; ");
   throw createRestoreError(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
 }
 
