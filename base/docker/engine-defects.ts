@@ -1,4 +1,4 @@
-export interface EngineDefect {
+interface EngineDefect {
   readonly cause: string;
   readonly fix: string;
 }
