@@ -4,6 +4,8 @@ import type { Clock, Instant, Random } from "../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { createLoadMeter } from "../../../base/io/load.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
@@ -47,6 +49,8 @@ import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
 import { getNextCaRotationStep } from "../certificates/ca-rotation.ts";
+import type { LeaderPort } from "../controller/controller.ts";
+import { ControllerRuntime } from "../controller/runtime.ts";
 import { ChannelRelay } from "../dispatcher/channels.ts";
 import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
@@ -55,7 +59,7 @@ import { getManagerAddresses, type ManagerAddresses } from "../membership/addres
 import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
-import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
+import { createAutoscaleController, createUsageReader } from "../monitoring/autoscale-controller.ts";
 import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
@@ -115,6 +119,7 @@ export class Leader implements ManagerBackend {
   readonly #diskGuard: FullDiskGuard;
   readonly #images: ImageLoop;
   readonly #stopListening: () => void;
+  #controllers: ControllerRuntime | undefined;
   #managers: ManagerAddresses;
   #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
   #reconciliation: Promise<void> = Promise.resolve();
@@ -135,7 +140,7 @@ export class Leader implements ManagerBackend {
       onCaughtUp: () => {
         this.sessions.updateAll();
         this.#scheduleReconcile();
-        this.#startAutoscaler();
+        this.#startControllers();
         this.#startFollowingTags();
         this.#startAlerts();
         this.#startCanaryMonitor();
@@ -178,6 +183,7 @@ export class Leader implements ManagerBackend {
       observe: (observation: Observation) =>
         loop.observe(observation).then(() => {
           volumes.onObservation(observation);
+          if (observation.kind === "nodeStatus") this.#controllers?.onSessionChange(observation.nodeId);
           this.#images.onObservation(observation.nodeId);
         }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
@@ -208,6 +214,7 @@ export class Leader implements ManagerBackend {
       this.relay.onSessionClosed(node);
       this.tunnels.onSessionClosed(node);
       this.channels.onSessionClosed(node);
+      this.#controllers?.onSessionChange(node);
     });
     this.usage = new UsageCollector({
       nodes: () => [...store.state.nodes()].map(({ id }) => id),
@@ -400,6 +407,25 @@ export class Leader implements ManagerBackend {
     if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
   }
 
+  #startControllers(): void {
+    const { self, store, clock, random, log, engineOf } = this.#options;
+    const port: LeaderPort = {
+      self,
+      view: () => store.state,
+      clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), sleep: wait, withTimeout },
+      getPlanningTime: () => this.loop.now(),
+      random,
+      log,
+      submit: (command, signal) => this.submit(command, signal),
+      onCommit: (listener) => store.onCommit(listener),
+      queryClientOf: (node) => this.queryClientOf(node),
+      openChannel: (node, request, signal) => this.openChannel(node, request, signal),
+      snapshot: () => this.snapshot(),
+      signal: this.#shutdown.signal,
+    };
+    this.#controllers = new ControllerRuntime(port, [createAutoscaleController(port, createUsageReader(engineOf))]);
+  }
+
   #startCertificates(): void {
     const { store, clock, random, log, onFatal } = this.#options;
     startCertificateLoop({
@@ -473,18 +499,6 @@ export class Leader implements ManagerBackend {
     });
     signal.addEventListener("abort", stopListening, { once: true });
     monitor.run(signal).catch(onFatal);
-  }
-
-  #startAutoscaler(): void {
-    const { engineOf, clock, log } = this.#options;
-    const autoscaleLoop = new AutoscaleLoop({
-      view: () => this.view(),
-      clock,
-      log,
-      usageOf: createUsageReader(engineOf),
-      submit: (command, signal) => this.submit(command, signal),
-    });
-    autoscaleLoop.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
   }
 
   #startFollowingTags(): void {

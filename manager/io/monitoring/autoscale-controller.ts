@@ -1,10 +1,7 @@
 import type { Duplex } from "node:stream";
-import type { Clock, Instant } from "../../../base/clock.ts";
+import type { Instant } from "../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
-import { repeat } from "../../../base/io/wait.ts";
-import type { Command } from "../../../model/cluster/command.ts";
-import type { View } from "../../../model/cluster/view.ts";
 import { parseAutoscale } from "../../../model/labels/autoscale.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -13,6 +10,7 @@ import type { Task } from "../../../model/task/task.ts";
 import { createEngine } from "../../api/engine/engine.ts";
 import { asString, getField } from "../../api/json.ts";
 import { Autoscaler } from "../../plan/reconcile/autoscale.ts";
+import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
 
 /** The CPU time of a container, as its engine reports it. */
 export interface Usage {
@@ -21,14 +19,8 @@ export interface Usage {
   readonly at: Instant;
 }
 
-export interface ScalingPort {
-  readonly view: () => View;
-  readonly clock: Pick<Clock, "now">;
-  /** Rejects if the container or its node does not respond. */
-  readonly usageOf: (task: Task, signal: AbortSignal) => Promise<Usage>;
-  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  readonly log: (message: string, fields: Record<string, unknown>) => void;
-}
+/** Rejects if the container or its node does not respond. */
+type UsageReader = (task: Task, signal: AbortSignal) => Promise<Usage>;
 
 const periodMs = 10_000;
 /** The maximum number of tasks sampled per service. The remaining tasks are assumed to have the same load. */
@@ -38,22 +30,30 @@ const maxSampleSize = 50;
  * Measures the load of autoscaled services and adjusts their replica counts. Measurements are kept only in memory, so a
  * new leader starts with none.
  */
-export class AutoscaleLoop {
-  readonly #port: ScalingPort;
+export function createAutoscaleController(port: LeaderPort, usageOf: UsageReader): Controller {
+  return {
+    name: "autoscaling",
+    watches: ({ table, row }) => table === "service" && row !== undefined && isAutoscaled(row),
+    plan: ({ view }) => ({ jobs: [...view.services()].some(isAutoscaled) ? [new AutoscaleJob(port, usageOf)] : [] }),
+  };
+}
+
+class AutoscaleJob implements Job {
+  readonly key = "autoscale";
+  readonly repeatMs = periodMs;
+  readonly failure = "failed to autoscale services";
+  readonly #port: LeaderPort;
+  readonly #usageOf: UsageReader;
   readonly #scalers = new Map<ServiceId, Autoscaler>();
   #usages = new Map<TaskId, Usage>();
 
-  constructor(port: ScalingPort) {
+  constructor(port: LeaderPort, usageOf: UsageReader) {
     this.#port = port;
-  }
-
-  /** Runs until the signal aborts. */
-  run(signal: AbortSignal): Promise<void> {
-    return repeat(() => this.runOnce(signal), periodMs, signal);
+    this.#usageOf = usageOf;
   }
 
   /** Measures and scales all services once. A service that cannot be measured is not changed. */
-  async runOnce(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
     const services = [...this.#port.view().services()].filter(isAutoscaled);
     const before = this.#usages;
     this.#usages = new Map();
@@ -69,7 +69,7 @@ export class AutoscaleLoop {
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
     const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
     const sampledTasks = running.slice(0, maxSampleSize);
-    const usageResults = await Promise.allSettled(sampledTasks.map((task) => this.#port.usageOf(task, signal)));
+    const usageResults = await Promise.allSettled(sampledTasks.map((task) => this.#usageOf(task, signal)));
     const cores: number[] = [];
     for (const [at, usage] of usageResults.entries()) {
       const task = sampledTasks[at];
@@ -111,7 +111,7 @@ function isRunning({ desiredState, status, canary }: Task): boolean {
 }
 
 /** Returns a function that reads a task's CPU time from the Docker Engine on its node. */
-export function createUsageReader(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
+export function createUsageReader(engineOf: (node: NodeId) => Duplex): UsageReader {
   return async ({ nodeId = asId(""), status }, signal) => {
     const engine = createEngine(() => engineOf(nodeId));
     const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
