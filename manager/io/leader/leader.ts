@@ -58,7 +58,7 @@ import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
 import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
-import { AlertNotifier } from "../monitoring/alerts.ts";
+import { createAlertController } from "../monitoring/alerts.ts";
 import { createAutoscaleController, createUsageReader } from "../monitoring/autoscale-controller.ts";
 import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
@@ -142,7 +142,6 @@ export class Leader implements ManagerBackend {
         this.#scheduleReconcile();
         this.#startControllers();
         this.#startFollowingTags();
-        this.#startAlerts();
         this.#startCanaryMonitor();
         this.#startCertificates();
         this.#startVolumeMoves();
@@ -423,7 +422,10 @@ export class Leader implements ManagerBackend {
       snapshot: () => this.snapshot(),
       signal: this.#shutdown.signal,
     };
-    this.#controllers = new ControllerRuntime(port, [createAutoscaleController(port, createUsageReader(engineOf))]);
+    this.#controllers = new ControllerRuntime(port, [
+      createAutoscaleController(port, createUsageReader(engineOf)),
+      createAlertController({ ...port, post }),
+    ]);
   }
 
   #startCertificates(): void {
@@ -472,13 +474,6 @@ export class Leader implements ManagerBackend {
       onFatal,
       signal: this.#shutdown.signal,
     }).start();
-  }
-
-  #startAlerts(): void {
-    const { clock } = this.#options;
-    const submit = (command: Command, signal: AbortSignal): Promise<unknown> => this.submit(command, signal);
-    const alerts = new AlertNotifier({ view: () => this.view(), clock, post, submit });
-    alerts.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
   }
 
   #startCanaryMonitor(): void {

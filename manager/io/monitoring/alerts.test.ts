@@ -2,7 +2,9 @@ import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { WebhookRequest } from "../../api/overview/alert-message.ts";
 import { FakeManager, sample } from "../../api/test/fake-manager.ts";
-import { AlertNotifier } from "./alerts.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
+import { VirtualLeader } from "../controller/test/virtual-leader.ts";
+import { AlertNotifier, createAlertController } from "./alerts.ts";
 
 let manager: FakeManager;
 let sent: WebhookRequest[];
@@ -27,7 +29,7 @@ const port = {
 /** Runs a check every ten seconds for the given duration. */
 async function watch(alerts: AlertNotifier, seconds: number) {
   for (let passed = 0; passed < seconds; passed += 10) {
-    await alerts.check(signal);
+    await alerts.run(signal);
     now += 10_000;
   }
 }
@@ -98,4 +100,17 @@ test("delivers all messages to a rate-limited webhook without increasing the bac
   for (let at = 0; at < 10; at += 1) manager.put("node", sample.node(`n${at}`, `w${at}`, { status }));
   await watch(new AlertNotifier({ ...port, post }), 140);
   expect(texts()).toHaveLength(11);
+});
+
+test("checks for problems only while a webhook exists", async () => {
+  const world = new TestLeader();
+  const { clock } = new VirtualLeader(world, (leader) => [createAlertController({ ...leader, post: port.post })]);
+  await clock.advance(0);
+  expect(clock.timerCount).toBe(0);
+  world.mustRun({ kind: "addAlert", alert: { url: "http://127.0.0.1/hook", format: "json" } });
+  await clock.advance(60_000);
+  expect([texts().length, clock.timerCount]).toEqual([1, 1]);
+  for (const { id } of [...world.state.alerts()]) world.mustRun({ kind: "removeAlert", id });
+  await clock.advance(0);
+  expect(clock.timerCount).toBe(0);
 });

@@ -2,7 +2,6 @@ import { nextBackoffDelay } from "../../../base/backoff.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { AlertId } from "../../../base/id.ts";
-import { repeat } from "../../../base/io/wait.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -10,6 +9,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../../api/overview/alert-message.ts";
 import { findUpdateNotices, type Notice } from "../../api/overview/follow-problem.ts";
 import { findProblems } from "../../api/overview/problem.ts";
+import type { Controller, Job } from "../controller/controller.ts";
 
 export interface AlertsPort {
   readonly view: () => View;
@@ -24,11 +24,22 @@ const periodMs = 10_000;
 const alertDelayMs = 30_000;
 const maxRetryDelayMs = 600_000;
 
+export function createAlertController(port: AlertsPort): Controller {
+  return {
+    name: "alerts",
+    watches: ({ table }) => table === "alert",
+    plan: ({ view }) => ({ jobs: [...view.alerts()].length > 0 ? [new AlertNotifier(port)] : [] }),
+  };
+}
+
 /**
  * Notifies webhooks once when a problem starts and once when it is resolved. The alerts that were already sent are
  * stored with each webhook in the cluster state.
  */
-export class AlertNotifier {
+export class AlertNotifier implements Job {
+  readonly key = "notify";
+  readonly repeatMs = periodMs;
+  readonly failure = "failed to check for alerts";
   readonly #port: AlertsPort;
   /**
    * The time at which each problem last changed. This is the time when the problem appeared, or the time when an
@@ -41,16 +52,10 @@ export class AlertNotifier {
     this.#port = port;
   }
 
-  /** Runs until the signal aborts. */
-  run(signal: AbortSignal): Promise<void> {
-    return repeat(() => this.check(signal), periodMs, signal);
-  }
-
   /** Checks the cluster once, and sends each webhook the alerts that it has not received yet. */
-  async check(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
     const { view, clock } = this.#port;
     const alerts = [...view().alerts()];
-    if (alerts.length === 0) return this.#changedAt.clear();
     const now = clock.now();
     const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
     const notifiedIds = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));

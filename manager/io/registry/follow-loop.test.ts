@@ -146,7 +146,7 @@ test("sends only one alert per update, even across a leader change", async () =>
       clock: { now: () => leader.now },
       post: async ({ body }) => void sent.push(JSON.parse(body).text),
       submit: async (command) => leader.mustRun(command),
-    }).check(stop.signal);
+    }).run(stop.signal);
     changeLeader();
   }
   expect(sent.slice(1)).toEqual([`Updating web, because app:1 points to a new image\n${pinned(1)} → ${pinned(2)}`]);
