@@ -64,7 +64,7 @@ import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
-import { followTags } from "../registry/follow-loop.ts";
+import { createFollowController } from "../registry/follow-controller.ts";
 import { checkTag } from "../registry/tag-source.ts";
 import type { Store } from "../store.ts";
 import { MoveLoop } from "../volume-move/loop.ts";
@@ -141,7 +141,6 @@ export class Leader implements ManagerBackend {
         this.sessions.updateAll();
         this.#scheduleReconcile();
         this.#startControllers();
-        this.#startFollowingTags();
         this.#startCanaryMonitor();
         this.#startCertificates();
         this.#startVolumeMoves();
@@ -422,9 +421,14 @@ export class Leader implements ManagerBackend {
       snapshot: () => this.snapshot(),
       signal: this.#shutdown.signal,
     };
+    const engine = createEngine(() => engineOf(self));
     this.#controllers = new ControllerRuntime(port, [
       createAutoscaleController(port, createUsageReader(engineOf)),
       createAlertController({ ...port, post }),
+      createFollowController({
+        ...port,
+        checkTag: (service, signal) => checkTag(engine, store.state, service, signal),
+      }),
     ]);
   }
 
@@ -494,21 +498,6 @@ export class Leader implements ManagerBackend {
     });
     signal.addEventListener("abort", stopListening, { once: true });
     monitor.run(signal).catch(onFatal);
-  }
-
-  #startFollowingTags(): void {
-    const { self, store, engineOf, random, log, onFatal } = this.#options;
-    const engine = createEngine(() => engineOf(self));
-    followTags({
-      view: () => this.view(),
-      random,
-      checkTag: (service, signal) => checkTag(engine, this.view(), service, signal),
-      submit: (command, signal) => this.submit(command, signal),
-      onCommit: (listener) => store.onCommit(listener),
-      log,
-      onFatal,
-      signal: this.#shutdown.signal,
-    });
   }
 
   #refreshManagers(): void {

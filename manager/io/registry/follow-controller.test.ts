@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -9,66 +9,54 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal, type TaskState } from "../../../model/task/task.ts";
 import { findServiceProblems } from "../../api/overview/problem.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
+import { VirtualLeader } from "../controller/test/virtual-leader.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
-import { followTags } from "./follow-loop.ts";
+import { createFollowController } from "./follow-controller.ts";
 
-/* Runs the loop with the real commands and planner, a fake clock and a fake registry. */
+/* Runs the controller with the real commands and planner, a virtual clock and a fake registry. */
 
 const minute = 60_000;
 const digest = (release: number): string => `sha256:${String(release).repeat(64)}`;
 const pinned = (release: number): string => `app:1@${digest(release)}`;
 let leader: TestLeader;
-let stop: AbortController;
+let term: VirtualLeader;
 let registry: { release: number; error?: string; checkedAt: number[] };
 /** Tasks with this image fail. */
 let brokenImage: string;
 
 beforeEach(() => {
-  vi.useFakeTimers({ now: 0 });
   leader = new TestLeader();
   registry = { release: 1, checkedAt: [] };
   brokenImage = "";
-  startLoop();
-});
-afterEach(() => {
-  stop.abort();
-  vi.useRealTimers();
+  startTerm();
 });
 
-function startLoop(): void {
-  stop = new AbortController();
+function startTerm(): void {
   let draws = 0;
-  followTags({
-    view: () => leader.state,
-    random: { fraction: () => (draws++ % 2 === 0 ? 0 : 0.99) },
-    checkTag: async (service) => {
-      registry.checkedAt.push(Date.now());
-      if (registry.error !== undefined) throw new Error(registry.error);
-      const found = { digest: digest(registry.release), platforms: [] };
-      return { kind: isNewDigest(service, found.digest) ? "moved" : "known", ...found };
-    },
-    submit: async (command) => leader.mustRun(command),
-    onCommit: (listener) => {
-      leader.onApplied = (changes) => listener(changes.map((change) => ({ ...change, at: leader.now })));
-      return () => undefined;
-    },
-    log: () => undefined,
-    onFatal: (error) => expect.unreachable(String(error)),
-    signal: stop.signal,
-  });
+  term = new VirtualLeader(leader, (port) => [
+    createFollowController({
+      ...port,
+      random: { fraction: () => (draws++ % 2 === 0 ? 0 : 0.99) },
+      checkTag: async (service) => {
+        registry.checkedAt.push(leader.now);
+        if (registry.error !== undefined) throw new Error(registry.error);
+        const found = { digest: digest(registry.release), platforms: [] };
+        return { kind: isNewDigest(service, found.digest) ? "moved" : "known", ...found };
+      },
+    }),
+  ]);
 }
 
 function changeLeader(): void {
-  stop.abort();
+  term.stop();
   leader.changeLeader();
-  startLoop();
+  startTerm();
 }
 
 /** Advances the time, and reports the state of each task as a worker would. */
 async function pass(ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 10_000) {
-    leader.now += 10_000;
-    await vi.advanceTimersByTimeAsync(10_000);
+    await term.clock.advance(10_000);
     const reports = leader.state.tasksOfService(getService().id).flatMap((task) => {
       const { desiredState } = task;
       const wanted = desiredState === "ready" || desiredState === "running" ? desiredState : "shutdown";
@@ -104,11 +92,14 @@ const getGaps = (): readonly number[] => registry.checkedAt.slice(1).map((at, i)
 
 test("starts no timer when no service follows its tag", async () => {
   await create({ Labels: { "skein.follow": "off" } });
-  expect(vi.getTimerCount()).toBe(0);
+  await term.clock.advance(0);
+  expect(term.clock.timerCount).toBe(0);
   update({ spec: toSpec(pinned(1)) });
-  expect(vi.getTimerCount()).toBe(1);
+  await term.clock.advance(0);
+  expect(term.clock.timerCount).toBe(1);
   leader.mustRun({ kind: "removeService", id: getService().id });
-  expect(vi.getTimerCount()).toBe(0);
+  await term.clock.advance(0);
+  expect(term.clock.timerCount).toBe(0);
 });
 
 test("checks the tag at randomized intervals, and writes nothing while the digest is unchanged", async () => {
@@ -146,7 +137,7 @@ test("sends only one alert per update, even across a leader change", async () =>
       clock: { now: () => leader.now },
       post: async ({ body }) => void sent.push(JSON.parse(body).text),
       submit: async (command) => leader.mustRun(command),
-    }).run(stop.signal);
+    }).run(new AbortController().signal);
     changeLeader();
   }
   expect(sent.slice(1)).toEqual([`Updating web, because app:1 points to a new image\n${pinned(1)} → ${pinned(2)}`]);

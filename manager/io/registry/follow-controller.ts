@@ -1,10 +1,7 @@
 import { backoffDelay } from "../../../base/backoff.ts";
 import type { Random } from "../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import { asId, type ServiceId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
-import type { Command } from "../../../model/cluster/command.ts";
-import type { View } from "../../../model/cluster/view.ts";
+import type { ServiceId } from "../../../base/id.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
@@ -16,18 +13,11 @@ import {
   type TagCheck,
 } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
-import type { CommittedChange } from "../../api/backend.ts";
+import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
 
-export interface FollowPort {
-  readonly view: () => View;
+interface FollowPort extends Pick<LeaderPort, "view" | "clock" | "submit" | "log"> {
   readonly random: Pick<Random, "fraction">;
   readonly checkTag: (service: Service, signal: AbortSignal) => Promise<TagCheck>;
-  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  /** Registers a commit listener. Returns a function that removes the listener. */
-  readonly onCommit: (listener: (changes: readonly CommittedChange[]) => void) => () => void;
-  readonly log: (message: string, fields: Record<string, unknown>) => void;
-  readonly onFatal: (error: unknown) => void;
-  readonly signal: AbortSignal;
 }
 
 /** The first check runs at a random time within this period, so that a new leader does not send a burst of requests. */
@@ -41,43 +31,32 @@ const maxBackoffMs = 3_600_000;
  */
 const toleratedFailures = 2;
 
-/**
- * Periodically checks the image tags of services with the label `skein.follow`, until the signal aborts. No timer runs
- * for other services.
- */
-export function followTags(port: FollowPort): void {
-  if (port.signal.aborted) return;
-  const followers = new Map<ServiceId, { readonly key: string; readonly stop: AbortController }>();
-  const reconcile = (id: ServiceId): void => {
-    const service = port.view().service(id);
-    const intervalMs = service && getFollowInterval(service);
-    const key = service && intervalMs !== undefined ? getScheduleKey(service, intervalMs) : undefined;
-    if (followers.get(id)?.key === key) return;
-    followers.get(id)?.stop.abort();
-    followers.delete(id);
-    if (key === undefined || intervalMs === undefined) return;
-    const stop = new AbortController();
-    followers.set(id, { key, stop });
-    followService(port, id, intervalMs, stop.signal).catch((error: unknown) => {
-      if (!stop.signal.aborted) port.onFatal(error);
-    });
+/** Periodically checks the image tags of services with the label `skein.follow`. */
+export function createFollowController(port: FollowPort): Controller {
+  // The cast is safe because both rows are from the service table.
+  const isFollowing = (row: unknown): boolean => row !== undefined && getFollowInterval(row as Service) !== undefined;
+  return {
+    name: "tag following",
+    watches: ({ table, row }, before) => table === "service" && (isFollowing(row) || isFollowing(before)),
+    plan: ({ view }) => ({ jobs: [...view.services()].flatMap((service) => planChecks(port, service) ?? []) }),
   };
-  const reconcileSafely = (id: ServiceId): void => {
-    try {
-      reconcile(id);
-    } catch {
-      // The stored service is invalid. The planner quarantines it and reports the problem.
-    }
-  };
-  const stopListening = port.onCommit((changes) => {
-    for (const { change } of changes) if (change.table === "service") reconcileSafely(asId(change.id));
-  });
-  const stopAll = (): void => {
-    stopListening();
-    for (const { stop } of followers.values()) stop.abort();
-  };
-  port.signal.addEventListener("abort", stopAll, { once: true });
-  for (const { id } of port.view().services()) reconcileSafely(id);
+}
+
+function planChecks(port: FollowPort, service: Service): Job | undefined {
+  try {
+    const intervalMs = getFollowInterval(service);
+    if (intervalMs === undefined) return undefined;
+    const { id, spec } = service;
+    return {
+      key: getScheduleKey(service, intervalMs),
+      repeatMs: retryMs,
+      failure: "failed to follow an image tag",
+      logFields: { service: spec.Name },
+      run: (signal) => followService(port, id, intervalMs, signal),
+    };
+  } catch {
+    return undefined; // The stored service is invalid. The planner quarantines it and reports the problem.
+  }
 }
 
 /**
@@ -85,14 +64,14 @@ export function followTags(port: FollowPort): void {
  * so that a user's fix takes effect without waiting for the backoff.
  */
 function getScheduleKey(service: Service, intervalMs: number): string {
-  const { spec, registryAuth } = getRequestedService(service);
-  return JSON.stringify([getTaggedName(spec.TaskTemplate.ContainerSpec.Image), intervalMs, registryAuth]);
+  const { id, spec, registryAuth } = getRequestedService(service);
+  return JSON.stringify([id, getTaggedName(spec.TaskTemplate.ContainerSpec.Image), intervalMs, registryAuth]);
 }
 
 async function followService(port: FollowPort, id: ServiceId, intervalMs: number, signal: AbortSignal): Promise<void> {
   let delayMs = Math.min(intervalMs, firstCheckDelayMs) * port.random.fraction();
   for (let failures = 0; ; ) {
-    await wait(delayMs, signal);
+    await port.clock.sleep(delayMs, signal);
     const service = port.view().service(id);
     if (service === undefined) return;
     delayMs = retryMs;
