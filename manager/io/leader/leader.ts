@@ -42,7 +42,7 @@ import { startBackupLoop } from "../../backup/io/start.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
-import { ImageLoop } from "../../images/io/image-loop.ts";
+import { createImageController } from "../../images/io/image-controller.ts";
 import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
 import { isUpToDate } from "../../plan/reconcile/outdated.ts";
@@ -117,7 +117,6 @@ export class Leader implements ManagerBackend {
   readonly #repeatedUpdates = new NoOpUpdateTracker();
   readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
-  readonly #images: ImageLoop;
   readonly #stopListening: () => void;
   #controllers: ControllerRuntime | undefined;
   #managers: ManagerAddresses;
@@ -144,7 +143,6 @@ export class Leader implements ManagerBackend {
         this.#startCanaryMonitor();
         this.#startCertificates();
         this.#startVolumeMoves();
-        this.#images.start();
         this.#startBackups();
       },
     });
@@ -164,15 +162,6 @@ export class Leader implements ManagerBackend {
       clock,
       submit: (command, signal) => this.submit(command, signal),
     });
-    this.#images = new ImageLoop({
-      leaderId: options.self,
-      view: () => store.state,
-      clock,
-      log,
-      submit: (command, signal) => this.submit(command, signal),
-      clientOf: (node) => this.queryClientOf(node),
-      signal: this.#shutdown.signal,
-    });
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
@@ -182,7 +171,6 @@ export class Leader implements ManagerBackend {
         loop.observe(observation).then(() => {
           volumes.onObservation(observation);
           if (observation.kind === "nodeStatus") this.#controllers?.onSessionChange(observation.nodeId);
-          this.#images.onObservation(observation.nodeId);
         }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
       managers: () => this.#managers,
@@ -393,7 +381,6 @@ export class Leader implements ManagerBackend {
     const affectsManagers = nodes.some(affectsManager);
     if (affectsManagers || changes.length === 0) this.#refreshManagers();
     this.sessions.onCommit(changes);
-    this.#images.onCommit(changes);
     for (const watcher of this.#watchers) {
       for (const change of changes) watcher.push(change);
       if (watcher.weight <= maxQueuedWatchChanges) continue;
@@ -429,6 +416,7 @@ export class Leader implements ManagerBackend {
         ...port,
         checkTag: (service, signal) => checkTag(engine, store.state, service, signal),
       }),
+      createImageController(port),
     ]);
   }
 
