@@ -33,7 +33,6 @@ const collector = new UsageCollector({
   nodes: () => [...nodes.keys()],
   queryClientOf: (id) => nodes.get(id),
   clock: { now: () => now },
-  signal: new AbortController().signal,
 });
 
 const before = await measureMemoryBytes();

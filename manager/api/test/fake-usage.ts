@@ -37,6 +37,5 @@ export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollecto
       sendQuery: async (topic) => reply(node, topic),
     }),
     clock: rows,
-    signal: new AbortController().signal,
   });
 }

@@ -61,7 +61,7 @@ import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "
 import { createAlertController } from "../monitoring/alerts.ts";
 import { createAutoscaleController, createUsageReader } from "../monitoring/autoscale-controller.ts";
 import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
-import { UsageCollector } from "../monitoring/usage-collector.ts";
+import { createUsageController, UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
 import { createFollowController } from "../registry/follow-controller.ts";
@@ -206,7 +206,6 @@ export class Leader implements ManagerBackend {
       nodes: () => [...store.state.nodes()].map(({ id }) => id),
       queryClientOf: (node) => this.sessions.get(node)?.queryClient,
       clock,
-      signal: this.#shutdown.signal,
     });
     this.#stopListening = store.onCommit((changes) => this.#onCommit(changes));
   }
@@ -214,7 +213,6 @@ export class Leader implements ManagerBackend {
   /** Starts the leader's components. They run until `stop` is called. */
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
-    this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
     const timer = setInterval(() => this.checkManagers(), reconcileIntervalMs);
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
@@ -417,6 +415,7 @@ export class Leader implements ManagerBackend {
         checkTag: (service, signal) => checkTag(engine, store.state, service, signal),
       }),
       createImageController(port),
+      createUsageController(port.clock, this.usage),
     ]);
   }
 

@@ -4,7 +4,9 @@ import { maxSeries, minuteMs, UsageHistory } from "../../../model/usage/history.
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { Span } from "../../../model/usage/usage.ts";
 import type { UsageSubject } from "../../api/backend.ts";
-import { UsageCollector } from "./usage-collector.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
+import { VirtualLeader } from "../controller/test/virtual-leader.ts";
+import { createUsageController, UsageCollector } from "./usage-collector.ts";
 
 let now: number;
 let nodes: Map<string, FakeNode>;
@@ -30,12 +32,10 @@ class FakeNode {
 }
 
 function newLeader(): UsageCollector {
-  const { signal } = new AbortController();
   return new UsageCollector({
     nodes: () => [asId("w1"), asId("w2")],
     queryClientOf: (id) => nodes.get(id),
     clock: { now: () => now },
-    signal,
   });
 }
 
@@ -122,4 +122,14 @@ test("evicts the oldest terminated tasks when the history is full", async () => 
   w1.tasks = Object.fromEntries(Array.from({ length: maxSeries }, (_, at) => [`new${at}`, 1]));
   await pass(1);
   expect((await cores(newLeader(), "hour")).slice(-2)).toEqual([undefined, maxSeries]);
+});
+
+test("collects once a minute, after the nodes have taken their samples", async () => {
+  const world = Object.assign(new TestLeader(), { now });
+  const offsets: number[] = [];
+  const collect = async (): Promise<void> => void offsets.push(world.now % minuteMs);
+  await new VirtualLeader(world, ({ clock }) => [createUsageController(clock, { collect })]).clock.advance(
+    3 * minuteMs,
+  );
+  expect(offsets).toEqual([3_250, 3_250, 3_250]);
 });

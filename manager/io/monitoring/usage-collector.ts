@@ -2,12 +2,12 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Clock, Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../../model/parse/usage-message.ts";
 import { getStepNumber, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { CurrentUsage, HostUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
 import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
+import type { Controller, ControllerClock, Job } from "../controller/controller.ts";
 import type { NodeQueryClient } from "../dispatcher/node-queries.ts";
 
 type QueryClient = Pick<NodeQueryClient, "supports" | "sendQuery">;
@@ -20,7 +20,6 @@ export interface CollectorPort {
    */
   readonly queryClientOf: (node: NodeId) => QueryClient | undefined;
   readonly clock: Pick<Clock, "now">;
-  readonly signal: AbortSignal;
 }
 
 /** The leader's copy of one node's resource usage history. */
@@ -43,6 +42,16 @@ const historyMs = 10 * minuteMs;
 const queryBatch = { nodes: 25, pauseMs: 25 } as const;
 const seriesPerBatch = 100;
 
+/** Collects the usage history shortly after the nodes have taken each minute's sample. */
+export function createUsageController(clock: ControllerClock, collector: Pick<UsageCollector, "collect">): Controller {
+  const run = async (signal: AbortSignal): Promise<void> => {
+    await clock.sleep(minuteMs - ((clock.now() - lagMs) % minuteMs) + 250, signal);
+    await collector.collect();
+  };
+  const job: Job = { key: "collect", repeatMs: 0, failure: "failed to collect resource usage", run };
+  return { name: "resource usage", plan: () => ({ jobs: [job] }) };
+}
+
 /**
  * Copies each node's usage history into the leader's memory once a minute, so that the history stays available if the
  * node fails. A new leader fetches the history of the last 24 hours with its first query.
@@ -60,15 +69,6 @@ export class UsageCollector implements UsageBackend {
 
   constructor(port: CollectorPort) {
     this.#port = port;
-  }
-
-  /** Runs until the signal aborts. */
-  async run(): Promise<void> {
-    const { clock, signal } = this.#port;
-    while (!signal.aborted) {
-      await wait(minuteMs - ((clock.now() - lagMs) % minuteMs) + 250, signal).catch(() => undefined); // Rejects only when aborted.
-      await this.collect();
-    }
   }
 
   /** Fetches new samples from all nodes, and evicts samples older than a day. */
