@@ -23,7 +23,7 @@ export function listClusterCertificates(view: View): readonly OwnedCertificate[]
 
 /**
  * Whether a committed change can affect the certificate plan. Changes to certificates are ignored, because only the
- * certificate loop itself makes them.
+ * certificate controller itself makes them.
  */
 export function affectsCertificates(change: Change, before: unknown): boolean {
   if (change.table !== "service") return change.table === "ingress" || change.table === "cluster";

@@ -1,6 +1,5 @@
 import { backoffDelay } from "../../../base/backoff.ts";
-import type { Clock } from "../../../base/clock.ts";
-import { wait } from "../../../base/io/wait.ts";
+import type { ControllerClock } from "../../io/controller/controller.ts";
 
 export interface PollOptions<Value> {
   readonly read: () => Promise<Value>;
@@ -11,7 +10,7 @@ export interface PollOptions<Value> {
 }
 
 export interface PollContext {
-  readonly clock: Pick<Clock, "monotonic">;
+  readonly clock: Pick<ControllerClock, "monotonic" | "sleep">;
   readonly signal: AbortSignal;
   readonly tuning: { readonly pollMs: number };
 }
@@ -27,6 +26,6 @@ export async function poll<Value>({ clock, signal, tuning }: PollContext, pollin
     const backoffDelayMs = backoffDelay({ first: tuning.pollMs, max: 16 * tuning.pollMs }, attempt);
     const delayMs = Math.max(backoffDelayMs, polling.getRetryAfterMs?.(value) ?? 0);
     if (polling.isDone(value) || clock.monotonic() + delayMs > deadline) return value;
-    await wait(delayMs, signal);
+    await clock.sleep(delayMs, signal);
   }
 }

@@ -1,20 +1,8 @@
-import type { Clock, Random } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
-import type { Command } from "../../../model/cluster/command.ts";
-import type { View } from "../../../model/cluster/view.ts";
+import type { LeaderPort } from "../../io/controller/controller.ts";
 
-/** The parts of the leader that the certificate loop uses. */
-export interface CertificatePort {
-  readonly view: () => View;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: (message: string, details: Readonly<Record<string, unknown>>) => void;
-  /** Resolves when the change is committed and visible in `view`. */
-  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  /** Returns a node's unvalidated `ProxyStatus`. Rejects if the node is not connected. */
-  readonly queryProxy: (node: NodeId, signal: AbortSignal) => Promise<unknown>;
-  /** Aborts when the leader stops. */
-  readonly signal: AbortSignal;
+/** The parts of the leader that the certificate controller uses. */
+export interface CertificatePort
+  extends Pick<LeaderPort, "view" | "clock" | "random" | "log" | "submit" | "queryClientOf" | "signal"> {
   readonly tuning?: Partial<AcmeTuning>;
 }
 

@@ -1,5 +1,5 @@
-import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
+import { proxyStatusTopic } from "../../../model/http/node-status.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { asObject } from "./http.ts";
 import { poll } from "./poll.ts";
@@ -51,10 +51,12 @@ export class ProxyReadiness {
   }
 
   async #readThumbprint({ id }: Node): Promise<unknown> {
-    const { queryProxy, signal } = this.#port;
-    const status = await withTimeout(queryTimeoutMs, signal, (deadline) => queryProxy(id, deadline)).catch(
-      () => undefined,
-    );
+    const { queryClientOf, clock, signal } = this.#port;
+    const client = queryClientOf(id);
+    if (client === undefined) return undefined;
+    const status = await clock
+      .withTimeout(queryTimeoutMs, signal, (deadline) => client.sendQuery(proxyStatusTopic, undefined, deadline))
+      .catch(() => undefined);
     return asObject(status)["acmeThumbprint"];
   }
 }

@@ -11,7 +11,6 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { proxyStatusTopic } from "../../../model/http/node-status.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
@@ -23,7 +22,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";
-import { startCertificateLoop } from "../../acme/io/start.ts";
+import { createCertificateController } from "../../acme/io/certificate-controller.ts";
 import type {
   CommittedChange,
   ExplainOptions,
@@ -141,7 +140,6 @@ export class Leader implements ManagerBackend {
         this.#scheduleReconcile();
         this.#startControllers();
         this.#startCanaryMonitor();
-        this.#startCertificates();
         this.#startVolumeMoves();
         this.#startBackups();
       },
@@ -416,24 +414,8 @@ export class Leader implements ManagerBackend {
       }),
       createImageController(port),
       createUsageController(port.clock, this.usage),
+      createCertificateController(port),
     ]);
-  }
-
-  #startCertificates(): void {
-    const { store, clock, random, log, onFatal } = this.#options;
-    startCertificateLoop({
-      view: () => this.view(),
-      clock,
-      random,
-      log,
-      submit: (command, signal) => this.submit(command, signal),
-      queryProxy: (node, signal) =>
-        this.queryClientOf(node)?.sendQuery(proxyStatusTopic, undefined, signal) ??
-        Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
-      onCommit: (listener) => store.onCommit(listener),
-      onFatal,
-      signal: this.#shutdown.signal,
-    });
   }
 
   #startBackups(): void {

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
-import type { Clock } from "../../../../base/clock.ts";
-import { asId } from "../../../../base/id.ts";
+import { asId, type NodeId } from "../../../../base/id.ts";
 import { realClock, realRandom } from "../../../../base/io/real.ts";
+import { wait } from "../../../../base/io/wait.ts";
+import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { type Labels, newMeta } from "../../../../model/cluster/meta.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
@@ -10,10 +11,17 @@ import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { IngressUpdate } from "../../../../model/http/ingress.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
 import { execute } from "../../../control/control.ts";
+import type { ControllerClock, LeaderPort, Planner } from "../../../io/controller/controller.ts";
+import { ControllerRuntime } from "../../../io/controller/runtime.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { apply, createState } from "../../../store/state.ts";
-import { CertificateLoop } from "../certificate-loop.ts";
+import { createCertificateController } from "../certificate-controller.ts";
 import type { AcmeTuning, CertificatePort } from "../port.ts";
+
+interface Term {
+  readonly settle: () => Promise<void>;
+  readonly shutdown: AbortController;
+}
 
 /**
  * A test cluster that uses the real store and commands. It has a replaceable leader, an adjustable clock and one
@@ -22,15 +30,20 @@ import type { AcmeTuning, CertificatePort } from "../port.ts";
 export class CertificateCluster {
   readonly state = createState();
   readonly logs: string[] = [];
-  readonly clock: Clock = { now: () => realClock.now() + this.#offsetMs, monotonic: realClock.monotonic };
+  readonly clock: ControllerClock = {
+    ...realClock,
+    now: () => realClock.now() + this.#offsetMs,
+    sleep: wait,
+    withTimeout,
+  };
   /** Called before and after each of the leader's commits. */
   onCommit: (() => void) | undefined;
-  queryProxy: CertificatePort["queryProxy"] = async () => ({
+  queryProxy: (node: NodeId, signal: AbortSignal) => Promise<unknown> = async () => ({
     acmeThumbprint: this.state.ingress()?.acmeAccount?.thumbprint,
   });
   readonly #tuning: Partial<AcmeTuning>;
   #offsetMs = 0;
-  #leader: { readonly loop: CertificateLoop; readonly shutdown: AbortController } | undefined;
+  #leader: Term | undefined;
 
   constructor(tuning: Partial<AcmeTuning>) {
     // The Cloudflare URL defaults to a closed local port, so that no test can reach the real API.
@@ -43,7 +56,7 @@ export class CertificateCluster {
     this.put("node", { id, ...fields, description: { hostname: id, proxy: {} } });
   }
 
-  /** Stores a partial object, which needs only the fields that the certificate loop and the indexes read. */
+  /** Stores a partial object, which needs only the fields that the certificate controller and the indexes read. */
   put(table: Change["table"], row: { readonly id: string } & Record<string, unknown>): void {
     this.#commit([{ table, id: row.id, row: { ...row, meta: newMeta(0) } } as Change]);
   }
@@ -69,7 +82,7 @@ export class CertificateCluster {
   /** Runs the leader until it has nothing left to do. Elects a new leader if there is none. */
   async settle(): Promise<void> {
     this.#leader ??= this.#elect();
-    await this.#leader.loop.settle();
+    await this.#leader.settle();
   }
 
   /** Sets the clock, and then runs the leader until it is idle. */
@@ -99,9 +112,15 @@ export class CertificateCluster {
     return () => server.close().closeAllConnections();
   }
 
-  #elect(): { loop: CertificateLoop; shutdown: AbortController } {
+  #elect(): Term {
     const shutdown = new AbortController();
-    const loop = new CertificateLoop({
+    let notify: Parameters<LeaderPort["onCommit"]>[0] = () => undefined;
+    let idle = Promise.withResolvers<void>();
+    const port: CertificatePort & Pick<LeaderPort, "onCommit"> = {
+      onCommit: (listener) => {
+        notify = listener;
+        return () => undefined;
+      },
       view: () => this.state,
       clock: this.clock,
       random: realRandom,
@@ -110,14 +129,30 @@ export class CertificateCluster {
         this.onCommit?.();
         signal.throwIfAborted();
         this.#execute(JSON.parse(JSON.stringify(command)));
+        notify([]);
         this.onCommit?.();
         signal.throwIfAborted();
       },
-      queryProxy: (node, signal) => this.queryProxy(node, signal),
+      queryClientOf: (node) => ({ supports: () => true, sendQuery: (_, __, signal) => this.queryProxy(node, signal) }),
       signal: shutdown.signal,
       tuning: this.#tuning,
-    });
-    return { loop, shutdown };
+    };
+    const controller = createCertificateController(port);
+    const plan: Planner = (context) => {
+      const result = controller.plan?.(context) ?? { jobs: [] };
+      if (result.jobs.length + context.running.size === 0) idle.resolve();
+      return result;
+    };
+    new ControllerRuntime(port, [{ ...controller, plan }]);
+    shutdown.signal.addEventListener("abort", () => idle.resolve());
+    const settle = (): Promise<void> => {
+      const previous = idle;
+      idle = Promise.withResolvers();
+      previous.resolve(idle.promise);
+      notify([{ change: { table: "ingress", id: "" } }]);
+      return idle.promise;
+    };
+    return { settle, shutdown };
   }
 
   #execute(command: Command): void {
