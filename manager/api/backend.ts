@@ -14,6 +14,7 @@ import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
 import type { Availability } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
+import type { NodeClient } from "../../model/node/query.ts";
 import type { Move } from "../../model/service/rebalance.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/spec.ts";
@@ -387,12 +388,6 @@ export interface SwarmEvent {
   readonly scope: "swarm";
   readonly time: number;
   readonly timeNano: number;
-}
-
-/** Sends requests from the leader to a single node over its session. */
-export interface NodeClient {
-  supports(topic: string): boolean;
-  sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }
 
 /** The subject of a usage chart: a service (summed over its tasks), a task, or a whole host. */

@@ -1,10 +1,3 @@
-/** The query topic that the leader uses to request a node's `ProxyStatus`. The request has no body. */
-export const proxyStatusTopic = "proxyStatus";
-/** The topic of an `AccessLogRequest`. The node replies with a list of `AccessLogEntry` objects, oldest first. */
-export const accessLogTopic = "accessLog";
-/** The topic of a `TaskTrafficRequest`. The node replies with one `TaskTraffic` object per route and task. */
-export const taskTrafficTopic = "taskTraffic";
-
 export interface ProxyStatus {
   /** The ACME account thumbprint that the proxy currently uses in its responses to challenges. */
   readonly acmeThumbprint?: string;

@@ -3,9 +3,6 @@
  * transfer blobs.
  */
 
-/** The query topic that the leader uses to request a node's `ImageStoreReport`. */
-export const imageStoreTopic = "image-store";
-
 /**
  * The node replies as soon as the version of its report differs from `knownVersion`, or after `waitMs` at the latest.
  */

@@ -41,10 +41,3 @@ export interface ChannelQuery extends IncomingChannel {
 export type ChannelHeader =
   | (ChannelRequest & { readonly to: NodeId; readonly asManager?: boolean })
   | { readonly accept: string };
-
-/**
- * Returns the query topic for this kind of channel. A node advertises the topic if it has a handler for the channel.
- */
-export function channelTopic(kind: string): string {
-  return `channel/${kind}`;
-}

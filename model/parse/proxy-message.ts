@@ -6,9 +6,14 @@ import { decimal, type Field, list, objectSchema, readDocument, text } from "./s
 
 /* Parses a node's replies about its HTTP proxy. Each function throws BAD_REQUEST on invalid input. */
 
-/** Returns the statistics of a `ProxyStatus` by route ID. */
-export function parseRouteStatistics(json: unknown): ReadonlyMap<string, RouteStatistics> {
-  return readDocument(status, json).routes;
+export interface ParsedProxyStatus {
+  readonly acmeThumbprint?: string;
+  /** Statistics by route ID. */
+  readonly routes: ReadonlyMap<string, RouteStatistics>;
+}
+
+export function parseProxyStatus(json: unknown): ParsedProxyStatus {
+  return readDocument(status, json);
 }
 
 export function parseAccessLog(json: unknown): readonly AccessLogEntry[] {
@@ -42,8 +47,8 @@ const statisticsByRoute: Field<ReadonlyMap<string, RouteStatistics>> = {
   },
 };
 
-const status = objectSchema<{ readonly routes: ReadonlyMap<string, RouteStatistics> }>(
-  { routes: statisticsByRoute },
+const status = objectSchema<ParsedProxyStatus>(
+  { acmeThumbprint: text, routes: statisticsByRoute },
   { defaults: { routes: new Map() } },
 );
 

@@ -1,11 +1,5 @@
 import type { TaskId } from "../../base/id.ts";
 
-/**
- * The topic of a DrainRequest. The node replies once its load balancers have stopped sending traffic to all of the
- * listed tasks.
- */
-export const drainRequestTopic = "drain";
-
 export interface DrainRequest {
   readonly taskIds: readonly TaskId[];
 }
@@ -14,9 +8,6 @@ export interface DrainRequest {
 export const drainTimeoutMs = 5_000;
 /** Nodes that run an older version do not confirm a drain, so the leader waits for this fixed time instead. */
 export const olderNodeDrainDelayMs = 2_000;
-
-/** The topic of a ProxyDrainRequest. The node replies with the IDs of the tasks that still have requests in progress. */
-export const proxyDrainTopic = "proxyDrain";
 
 export interface ProxyDrainRequest {
   /** The stopping tasks, with their mesh addresses. */

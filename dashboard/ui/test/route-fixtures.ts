@@ -1,6 +1,6 @@
 import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
-import { proxyStatusTopic } from "../../../model/http/node-status.ts";
+import { proxyStatusQuery } from "../../../model/parse/node-queries.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
 
 const dayMs = 86_400_000;
@@ -42,7 +42,7 @@ export function addRoutes(cluster: MemoryCluster): void {
     return sample.at + 1_000 * elapsedSeconds;
   };
   const sendQuery = async (topic: string): Promise<unknown> => {
-    if (topic !== proxyStatusTopic) return [200, 404, 503].map(createEntry);
+    if (topic !== proxyStatusQuery.topic) return [200, 404, 503].map(createEntry);
     const seconds = elapsedSeconds;
     return { routes: { "web/": { requests: 40 * seconds, responses4xx: 0, responses5xx: seconds, latencyMs: 12 } } };
   };

@@ -1,7 +1,6 @@
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
-import { proxyStatusTopic } from "../../../model/http/node-status.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { asObject } from "./http.ts";
+import { proxyStatusQuery } from "../../../model/parse/node-queries.ts";
 import { poll } from "./poll.ts";
 import type { AcmeTuning, CertificatePort } from "./port.ts";
 
@@ -50,14 +49,12 @@ export class ProxyReadiness {
     return confirmedNodeIds.size > 0;
   }
 
-  async #readThumbprint({ id }: Node): Promise<unknown> {
+  async #readThumbprint({ id }: Node): Promise<string | undefined> {
     const { queryClientOf, clock, signal } = this.#port;
-    const client = queryClientOf(id);
-    if (client === undefined) return undefined;
     const status = await clock
-      .withTimeout(queryTimeoutMs, signal, (deadline) => client.sendQuery(proxyStatusTopic, undefined, deadline))
+      .withTimeout(queryTimeoutMs, signal, (deadline) => proxyStatusQuery.send(queryClientOf(id), null, deadline))
       .catch(() => undefined);
-    return asObject(status)["acmeThumbprint"];
+    return status?.acmeThumbprint;
   }
 }
 

@@ -1,9 +1,9 @@
 import { asId } from "../../../base/id.ts";
 import type { AccessLogLine, AccessLogResponse } from "../../../model/api/route-responses.ts";
-import { type AccessLogEntry, type AccessLogRequest, accessLogTopic } from "../../../model/http/node-status.ts";
+import type { AccessLogEntry, AccessLogRequest } from "../../../model/http/node-status.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
+import { accessLogQuery } from "../../../model/parse/node-queries.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
 
@@ -12,8 +12,8 @@ import { queryIngressNodes } from "./query-nodes.ts";
  * finished, because a proxy logs a request when it finishes.
  */
 export async function fetchAccessLog(manager: ManagerBackend, request: AccessLogRequest): Promise<AccessLogResponse> {
-  const { replies, warnings } = await queryIngressNodes(manager, async (client, signal) =>
-    parseAccessLog(await client.sendQuery(accessLogTopic, request, signal)),
+  const { replies, warnings } = await queryIngressNodes(manager, (client, signal) =>
+    accessLogQuery.send(client, request, signal),
   );
   const prefix = `${request.serviceId}/`;
   const getEndTime = ({ entry }: { readonly entry: AccessLogEntry }): number => entry.time + entry.durationMs;

@@ -1,7 +1,8 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import type { ManagerBackend, NodeClient } from "../backend.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import type { ManagerBackend } from "../backend.ts";
 import { ProxyReports } from "./proxies.ts";
 
 const replyTimeoutMs = 3_000;

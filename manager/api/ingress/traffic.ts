@@ -1,8 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { RouteTraffic, TrafficResponse } from "../../../model/api/route-responses.ts";
-import { proxyStatusTopic, type RouteCounters, type RouteStatistics } from "../../../model/http/node-status.ts";
-import { parseRouteStatistics } from "../../../model/parse/proxy-message.ts";
-import type { ManagerBackend, NodeClient } from "../backend.ts";
+import type { RouteCounters, RouteStatistics } from "../../../model/http/node-status.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { proxyStatusQuery } from "../../../model/parse/node-queries.ts";
+import type { ManagerBackend } from "../backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
 
 /** A sample is reused for this long, so that the load on the nodes does not grow with the number of clients. */
@@ -24,7 +25,7 @@ interface SamplePair {
 }
 
 export async function fetchRouteStatistics(client: NodeClient, signal: AbortSignal): Promise<Sample["routes"]> {
-  return parseRouteStatistics(await client.sendQuery(proxyStatusTopic, undefined, signal));
+  return (await proxyStatusQuery.send(client, null, signal)).routes;
 }
 
 /**

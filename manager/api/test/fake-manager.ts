@@ -11,6 +11,7 @@ import type { Network, NetworkSpec } from "../../../model/network/network.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { ServiceOutage } from "../../../model/node/outage.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
@@ -19,7 +20,7 @@ import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { authorizeCommand } from "../../authz/rbac/commands.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../backend.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, SwarmEvent } from "../backend.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
 /** An in-memory leader. It stores objects in Maps, records commands, and streams the data that the test provides. */

@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { version } from "../../../base/version.ts";
 import { backupStateTopic, type StateChunk } from "../../../model/backup/job.ts";
-import type { NodeClient } from "../../api/backend.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import type { BackupPort } from "./port.ts";
 
 /**

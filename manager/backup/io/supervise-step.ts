@@ -7,8 +7,8 @@ import { backupJobTopic, type JobPoll, type JobReport } from "../../../model/bac
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { getFilterTags } from "../../../model/backup/stored-backup.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import { parseJobReport } from "../../../model/parse/backup/messages.ts";
-import type { NodeClient } from "../../api/backend.ts";
 import type { BackupPort } from "./port.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";

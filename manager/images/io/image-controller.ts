@@ -1,11 +1,11 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { type ImageCopy, type ImageStoreQuery, imageStoreTopic } from "../../../model/image/node-protocol.ts";
-import type { NodeClient } from "../../api/backend.ts";
+import type { ImageCopy, ImageStoreQuery } from "../../../model/image/node-protocol.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { imageStoreQuery } from "../../../model/parse/node-queries.ts";
 import type { Controller, Job, LeaderPort, Plan, PlanContext } from "../../io/controller/controller.ts";
 import { findGarbage } from "../garbage.ts";
 import { planPlacements } from "../placement.ts";
-import { parseImageStoreReport } from "../report.ts";
 
 /**
  * The duration of a long poll. The node checks its files at the start of every poll, so a lost file is also detected
@@ -42,7 +42,7 @@ function planImages(port: LeaderPort, { view, running }: PlanContext): Plan {
   const reports = new Map<NodeId, ReadonlyMap<string, ImageCopy>>();
   for (const nodeId of new Set([...view.images()].flatMap(({ targets }) => targets))) {
     const client = port.queryClientOf(nodeId);
-    if (client?.supports(imageStoreTopic) !== true) continue;
+    if (client === undefined || !imageStoreQuery.isSupportedBy(client)) continue;
     const poll = running.get(client);
     if (poll instanceof ReportPoll && poll.copies !== undefined) reports.set(nodeId, poll.copies);
     jobs.push(poll ?? new ReportPoll(nodeId, client));
@@ -76,7 +76,7 @@ class ReportPoll implements Job {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { version, images } = parseImageStoreReport(await this.key.sendQuery(imageStoreTopic, this.#request, signal));
+    const { version, images } = await imageStoreQuery.send(this.key, this.#request, signal);
     this.copies = new Map(images.map((copy) => [copy.digest, copy]));
     this.#request = { knownVersion: version, waitMs: longPollMs };
   }

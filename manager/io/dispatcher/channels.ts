@@ -16,15 +16,10 @@ import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import {
-  type ChannelHeader,
-  type ChannelQuery,
-  type ChannelRequest,
-  channelTopic,
-  type IncomingChannel,
-} from "../../../model/node/channel.ts";
+import type { ChannelHeader, ChannelRequest, IncomingChannel } from "../../../model/node/channel.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import type { NodeClient } from "../../api/backend.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { authorizeChannel } from "../../authz/channels.ts";
 
 export interface ChannelRelayPort {
@@ -107,7 +102,8 @@ export class ChannelRelay {
     const client = this.#port.queryClientOf(to);
     const name = this.#getNodeName(to);
     if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: `node ${name} is not reachable` });
-    if (!client.supports(channelTopic(kind))) {
+    const query = getChannelQuery(kind);
+    if (!query.isSupportedBy(client)) {
       const reason = `node ${name} does not support ${kind} channels: upgrade skeind on that node`;
       throw new SkeinError("UNAVAILABLE", { reason });
     }
@@ -118,7 +114,7 @@ export class ChannelRelay {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
         // Only errors need handling here. If the node replies with success, the channel handshake has already
         // completed.
-        client.sendQuery(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
+        query.send(client, { ...request, id }, timeout).catch(reject);
         return abortable(promise, timeout);
       });
     } catch (error) {

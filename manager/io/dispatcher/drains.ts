@@ -1,21 +1,17 @@
 import type { NodeId } from "../../../base/id.ts";
-import {
-  type DrainRequest,
-  drainRequestTopic,
-  drainTimeoutMs,
-  olderNodeDrainDelayMs,
-} from "../../../model/task/drain.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { drainQuery } from "../../../model/parse/node-queries.ts";
+import { drainTimeoutMs, olderNodeDrainDelayMs } from "../../../model/task/drain.ts";
 import type { Assigner } from "../../assign/assigner.ts";
 import type { Drain } from "../../assign/drain.ts";
 import type { AppliedChange } from "../../store/state.ts";
 import { Broadcast } from "./broadcast.ts";
-import type { NodeQueryClient } from "./node-queries.ts";
 import { ProxyDrainCoordinator } from "./proxy-drains.ts";
 
 export interface DrainsOptions {
   readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
   /** Returns undefined while the node has no session. */
-  queryClientOf(node: NodeId): Pick<NodeQueryClient, "supports" | "sendQuery"> | undefined;
+  queryClientOf(node: NodeId): NodeClient | undefined;
   /** Sends the node its changed assignments. */
   update(node: NodeId): void;
 }
@@ -99,21 +95,17 @@ export class DrainCoordinator {
     const waitingDrains = this.#getDrainsWaitingFor(node);
     const queryClient = this.#options.queryClientOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waitingDrains);
-    else if (queryClient?.supports(drainRequestTopic) === true)
+    else if (drainQuery.isSupportedBy(queryClient))
       void this.#sendRequest(node, queryClient, takeFirstBatch(waitingDrains));
     else if (queryClient !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
   }
 
-  async #sendRequest(
-    node: NodeId,
-    queryClient: Pick<NodeQueryClient, "sendQuery">,
-    batch: readonly PendingDrain[],
-  ): Promise<void> {
+  async #sendRequest(node: NodeId, queryClient: NodeClient | undefined, batch: readonly PendingDrain[]): Promise<void> {
     if (batch.length === 0 || this.#nodesWithPendingRequest.has(node)) return;
-    const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
+    const request = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
     this.#nodesWithPendingRequest.add(node);
     try {
-      await queryClient.sendQuery(drainRequestTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      await drainQuery.send(queryClient, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // Ignore the error. The request is sent again at the next retry.
     } finally {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { limits } from "../../../base/limit.ts";
-import { handleLeaderRequest, type Topics } from "../../../worker/io/session/reply.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { NodeQueryClient } from "./node-queries.ts";
 
 const { signal } = new AbortController();

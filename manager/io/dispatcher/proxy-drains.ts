@@ -1,19 +1,14 @@
 import type { NodeId } from "../../../base/id.ts";
-import {
-  drainTimeoutMs,
-  lastBackendDrainTimeoutMs,
-  type ProxyDrainRequest,
-  proxyDrainTimeoutMs,
-  proxyDrainTopic,
-} from "../../../model/task/drain.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { proxyDrainQuery } from "../../../model/parse/node-queries.ts";
+import { drainTimeoutMs, lastBackendDrainTimeoutMs, proxyDrainTimeoutMs } from "../../../model/task/drain.ts";
 import type { Drain } from "../../assign/drain.ts";
 import { Broadcast } from "./broadcast.ts";
-import type { NodeQueryClient } from "./node-queries.ts";
 
 export interface ProxyDrainOptions {
   isDown(node: NodeId): boolean;
   /** Returns undefined while the node has no session. */
-  queryClientOf(node: NodeId): Pick<NodeQueryClient, "sendQuery"> | undefined;
+  queryClientOf(node: NodeId): NodeClient | undefined;
   onEnd(drain: Drain): void;
 }
 
@@ -105,15 +100,14 @@ export class ProxyDrainCoordinator {
   async #queryBusyTasks(node: NodeId, batch: readonly PendingDrain[]): Promise<ReadonlySet<unknown> | undefined> {
     const queryClient = this.#options.queryClientOf(node);
     if (queryClient === undefined || this.#nodesWithPendingRequest.has(node)) return undefined;
-    const request: ProxyDrainRequest = {
+    const request = {
       tasks: batch.flatMap(({ drain }) =>
         drain.tasks.map(({ id, gatewayAddress = "" }) => ({ id, address: gatewayAddress })),
       ),
     };
     this.#nodesWithPendingRequest.add(node);
     try {
-      const reply = await queryClient.sendQuery(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
-      return Array.isArray(reply) ? new Set(reply) : undefined;
+      return await proxyDrainQuery.send(queryClient, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return undefined;
     } finally {

@@ -10,7 +10,7 @@ import {
   parseReport,
   sanitizeText,
 } from "../../../model/parse/node-message.ts";
-import { proxyDrainTopic } from "../../../model/task/drain.ts";
+import { proxyDrainQuery } from "../../../model/parse/node-queries.ts";
 import { FragmentReceiver, FragmentSender } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
@@ -133,7 +133,7 @@ export class Session {
     // Do not send proxy assignments to a node that was just downgraded to a version without the proxy, because that
     // version would write the proxy's private keys to disk. The node's stored description is unreliable here: it lists
     // proxy support until the new description is committed.
-    const isProxyUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
+    const isProxyUnsupported = desired.proxy !== undefined && !proxyDrainQuery.isSupportedBy(this.queryClient);
     const parts = stream.next(
       isProxyUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
     );

@@ -16,6 +16,7 @@ import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -29,7 +30,6 @@ import type {
   LogRecord,
   LogsRequest,
   ManagerBackend,
-  NodeClient,
   SnapshotRequest,
   SwarmEvent,
 } from "../../api/backend.ts";
@@ -458,9 +458,7 @@ export class Leader implements ManagerBackend {
       clock,
       log,
       submit: (command, submitSignal) => this.submit(command, submitSignal),
-      query: (node, topic, request, querySignal) =>
-        this.queryClientOf(node)?.sendQuery(topic, request, querySignal) ??
-        Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
+      queryClientOf: (node) => this.queryClientOf(node),
     });
     const stopListening = store.onCommit((changes) => {
       if (changes.some(({ change }) => CanaryMonitor.isAffectedBy(change))) monitor.run(signal).catch(onFatal);

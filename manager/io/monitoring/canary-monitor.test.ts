@@ -3,10 +3,11 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import {
   type AccessLogEntry,
+  type AccessLogRequest,
   getEndTime,
   type TaskTraffic,
-  taskTrafficTopic,
 } from "../../../model/http/node-status.ts";
+import { taskTrafficQuery } from "../../../model/parse/node-queries.ts";
 import { isAvailable } from "../../../model/task/task.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
@@ -49,14 +50,17 @@ class Fixture {
       view: () => this.world.state,
       clock: { now: () => this.world.now },
       submit: async (command) => this.world.turn([command]),
-      query: async (node, topic, request) => {
-        if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
-        if (topic === taskTrafficTopic && this.isOlder) throw new Error("unknown topic");
-        if (!("limit" in request))
-          return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
-        const { endedAfter = 0, limit } = request;
-        return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
-      },
+      queryClientOf: (node) => ({
+        supports: () => true,
+        sendQuery: async (topic, request) => {
+          if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
+          if (topic === taskTrafficQuery.topic && this.isOlder) throw new Error("unknown topic");
+          if (topic === taskTrafficQuery.topic)
+            return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
+          const { endedAfter = 0, limit } = request as AccessLogRequest;
+          return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
+        },
+      }),
       log: (message) => expect.unreachable(message),
     });
   }

@@ -6,17 +6,11 @@ import { accessLogTailMax } from "../../../model/api/route-responses.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change, View } from "../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
-import {
-  type AccessLogRequest,
-  accessLogTopic,
-  getEndTime,
-  type TaskTrafficRequest,
-  taskTrafficTopic,
-} from "../../../model/http/node-status.ts";
+import { getEndTime } from "../../../model/http/node-status.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
-import { parseTaskTrafficReply } from "../../../model/parse/task-traffic.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { accessLogQuery, taskTrafficQuery } from "../../../model/parse/node-queries.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import {
   getAttemptKey,
@@ -33,13 +27,7 @@ import { ProxyTally, sumCounts } from "./canary-tally.ts";
 export interface CanaryPort {
   readonly view: () => View;
   readonly clock: Pick<Clock, "now">;
-  /** Rejects if the node does not respond. */
-  readonly query: (
-    node: NodeId,
-    topic: string,
-    request: AccessLogRequest | TaskTrafficRequest,
-    signal: AbortSignal,
-  ) => Promise<unknown>;
+  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
   readonly log: (message: string, fields: Record<string, unknown>) => void;
 }
@@ -170,9 +158,9 @@ export class CanaryMonitor {
     proxies.set(node, proxy);
     const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
     try {
-      const reply = await this.#port.query(node, taskTrafficTopic, { serviceId: service.id }, timeout);
+      const reply = await taskTrafficQuery.send(this.#port.queryClientOf(node), { serviceId: service.id }, timeout);
       const addresses = this.#listCanaryAddresses(service);
-      proxy.addCounters(parseTaskTrafficReply(reply).filter(({ address }) => addresses.has(address)));
+      proxy.addCounters(reply.filter(({ address }) => addresses.has(address)));
     } catch (error) {
       if (proxy.hasCounters) throw error;
       await this.#readAccessLog(node, service, proxy, timeout);
@@ -187,7 +175,7 @@ export class CanaryMonitor {
     // gone to another task that had the same address.
     const limit = cursor === undefined ? 1 : accessLogTailMax;
     const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };
-    const entries = parseAccessLog(await this.#port.query(node, accessLogTopic, request, signal));
+    const entries = await accessLogQuery.send(this.#port.queryClientOf(node), request, signal);
     const last = entries.at(-1);
     proxy.cursor = last === undefined ? (cursor ?? 0) : getEndTime(last);
     if (cursor === undefined) return;

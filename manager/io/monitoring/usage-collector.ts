@@ -2,15 +2,13 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Clock, Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import { parseCurrentUsage, parsePastUsage } from "../../../model/parse/usage-message.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
+import { currentUsageQuery, usageHistoryQuery } from "../../../model/parse/node-queries.ts";
 import { getStepNumber, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { CurrentUsage, HostUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
 import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
 import type { Controller, ControllerClock, Job } from "../controller/controller.ts";
-import type { NodeQueryClient } from "../dispatcher/node-queries.ts";
-
-type QueryClient = Pick<NodeQueryClient, "supports" | "sendQuery">;
 
 export interface CollectorPort {
   readonly nodes: () => readonly NodeId[];
@@ -18,7 +16,7 @@ export interface CollectorPort {
    * Returns the query client of the node's session, or undefined while the node has no session. Each session has its
    * own client object.
    */
-  readonly queryClientOf: (node: NodeId) => QueryClient | undefined;
+  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
   readonly clock: Pick<Clock, "now">;
 }
 
@@ -60,12 +58,12 @@ export class UsageCollector implements UsageBackend {
   readonly #port: CollectorPort;
   readonly #copies = new Map<NodeId, HistoryCopy>();
   /** Each session is queried at most once a minute, regardless of the number of readers. */
-  readonly #lastQuery = new WeakMap<QueryClient, { readonly minute: number; readonly done: Promise<void> }>();
+  readonly #lastQuery = new WeakMap<NodeClient, { readonly minute: number; readonly done: Promise<void> }>();
   /**
    * Sessions with a history transfer in progress. A day's history can take minutes on a slow link, and must not be
    * requested twice.
    */
-  readonly #copyingClients = new WeakSet<QueryClient>();
+  readonly #copyingClients = new WeakSet<NodeClient>();
 
   constructor(port: CollectorPort) {
     this.#port = port;
@@ -83,8 +81,9 @@ export class UsageCollector implements UsageBackend {
 
   async current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>> {
     const found = new Map<NodeId, CurrentUsage>();
-    await this.#queryEachNode(nodes, "usage", async (node, client) => {
-      found.set(node, parseCurrentUsage(await this.#query(client, "usage", null)));
+    await this.#queryEachNode(nodes, currentUsageQuery.topic, async (node, client) => {
+      // The query also fails when its session closes, which includes a loss of leadership.
+      found.set(node, await currentUsageQuery.send(client, null, AbortSignal.timeout(replyTimeoutMs)));
     });
     return found;
   }
@@ -92,7 +91,7 @@ export class UsageCollector implements UsageBackend {
   async machines(): Promise<ReadonlyMap<NodeId, HostUsage>> {
     await this.#update(this.#port.nodes());
     const reachableCopies = [...this.#copies].filter(([node]) =>
-      this.#port.queryClientOf(node)?.supports("usage-history"),
+      usageHistoryQuery.isSupportedBy(this.#port.queryClientOf(node)),
     );
     return new Map(reachableCopies.map(([node, { machine }]) => [node, machine]));
   }
@@ -124,7 +123,7 @@ export class UsageCollector implements UsageBackend {
   }
 
   #update(nodes: readonly NodeId[]): Promise<void> {
-    return this.#queryEachNode(nodes, "usage-history", (node, client) => {
+    return this.#queryEachNode(nodes, usageHistoryQuery.topic, (node, client) => {
       const minute = getStepNumber("hour", this.#port.clock.now() - lagMs);
       const lastQuery = this.#lastQuery.get(client);
       if (lastQuery !== undefined && (lastQuery.minute === minute || this.#copyingClients.has(client)))
@@ -138,24 +137,18 @@ export class UsageCollector implements UsageBackend {
     });
   }
 
-  async #copyHistory(node: NodeId, client: QueryClient): Promise<void> {
+  async #copyHistory(node: NodeId, client: NodeClient): Promise<void> {
     const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
-    const reply = await client.sendQuery("usage-history", since, AbortSignal.timeout(historyMs));
-    const { now, machine, series } = parsePastUsage(reply);
+    const { now, machine, series } = await usageHistoryQuery.send(client, since, AbortSignal.timeout(historyMs));
     history.merge(now, series);
     this.#copies.set(node, { history, now, machine, aheadMs: now - this.#port.clock.now() });
-  }
-
-  #query(client: QueryClient, topic: string, body: unknown): Promise<unknown> {
-    // The query also fails when its session closes, which includes a loss of leadership.
-    return client.sendQuery(topic, body, AbortSignal.timeout(replyTimeoutMs));
   }
 
   /** Skips nodes that cannot be queried or that return an invalid reply. */
   async #queryEachNode(
     nodes: readonly NodeId[],
     topic: string,
-    query: (node: NodeId, client: QueryClient) => Promise<void>,
+    query: (node: NodeId, client: NodeClient) => Promise<void>,
   ): Promise<void> {
     const requests: Promise<void>[] = [];
     for (const node of nodes) {

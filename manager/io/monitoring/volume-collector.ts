@@ -5,8 +5,8 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
-import type { NodeClient } from "../../api/backend.ts";
 import { verifyMarks } from "../volume-move/mark-signature.ts";
 
 interface CollectorPort {

@@ -8,11 +8,12 @@ import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change } from "../../../model/cluster/view.ts";
-import { type ChannelRequest, channelTopic } from "../../../model/node/channel.ts";
+import type { ChannelRequest } from "../../../model/node/channel.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import type { NodeClient } from "../../../model/node/query.ts";
 import { parseReplyJson } from "../../../model/parse/node-message.ts";
+import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { type MoveOperation, moveOperationChannel } from "../../../model/volume/move-protocol.ts";
-import type { NodeClient } from "../../api/backend.ts";
 import type { IndexedView } from "../../store/reads.ts";
 
 /** The parts of the leader that volume moves need. */
@@ -32,7 +33,7 @@ export interface MovePort {
 
 /** Whether the node has a session, and runs a version that supports moves. */
 export function acceptsMoves(port: Pick<MovePort, "queryClientOf">, node: NodeId): boolean {
-  return port.queryClientOf(node)?.supports(channelTopic(moveOperationChannel)) === true;
+  return port.queryClientOf(node)?.supports(getChannelQuery(moveOperationChannel).topic) === true;
 }
 
 /** Runs an operation on a node, and returns the unvalidated response. Throws UNAVAILABLE if a connection failed. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceMove, VolumeCopy } from "../../../model/api/volume-responses.ts";
-import { channelTopic } from "../../../model/node/channel.ts";
+import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import type { ContainerSpec } from "../../../model/service/spec.ts";
 import { moveOperationChannel } from "../../../model/volume/move-protocol.ts";
 import { label } from "../../../worker/naming.ts";
@@ -26,7 +26,8 @@ export class VolumeCluster {
       await until(
         `the session of ${name}`,
         async () =>
-          leader.queryClientOf(id)?.supports(channelTopic(moveOperationChannel)) && leader.view().volumeReport(id),
+          leader.queryClientOf(id)?.supports(getChannelQuery(moveOperationChannel).topic) &&
+          leader.view().volumeReport(id),
       );
     }
   }

@@ -10,7 +10,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { channelAuthorizers } from "../../../manager/authz/channels.ts";
 import { connectChannelSocket } from "../../../manager/io/rpc/channel-socket.ts";
-import { channelTopic } from "../../../model/node/channel.ts";
+import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { type ChannelHandlers, Channels } from "../../../worker/io/session/channels.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
@@ -43,7 +43,7 @@ beforeAll(async () => {
     const node = await cluster.start(name);
     await node.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken });
     await until(`the session of ${name}`, async () =>
-      first.node.presumedLeader()?.manager.queryClientOf(idOf(node))?.supports(channelTopic("test")),
+      first.node.presumedLeader()?.manager.queryClientOf(idOf(node))?.supports(getChannelQuery("test").topic),
     );
     return node;
   };

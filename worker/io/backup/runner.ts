@@ -24,8 +24,8 @@ import {
   type StateChunk,
 } from "../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
+import type { Topics } from "../../../model/node/query.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../session/reply.ts";
 import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
 import { applySwaps, installVolumes, resumeRenames } from "./install-job.ts";

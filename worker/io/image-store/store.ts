@@ -5,16 +5,12 @@ import { writeChunks } from "../../../base/io/blob-channel.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { BlobDescriptor } from "../../../model/image/image.ts";
 import type { ImageItem } from "../../../model/image/items.ts";
-import {
-  blobDownloadChannel,
-  blobUploadChannel,
-  type ImageStoreQuery,
-  imageStoreTopic,
-} from "../../../model/image/node-protocol.ts";
+import { blobDownloadChannel, blobUploadChannel } from "../../../model/image/node-protocol.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import { imageStoreQuery } from "../../../model/parse/node-queries.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import type { Log } from "../log.ts";
 import type { ChannelHandlers, ChannelOpener } from "../session/channels.ts";
-import type { Topics } from "../session/reply.ts";
 import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";
 import { BlobCollector } from "./collector.ts";
 import { BlobFetcher, type FetchRequest, SourcesUnavailableError } from "./fetcher.ts";
@@ -52,10 +48,7 @@ export const verificationIntervalMs = 24 * 3_600_000;
  */
 export class NodeImageStore {
   readonly blobs: BlobStore;
-  readonly topics: Topics = {
-    // The cast is safe because the leader serialized the same type.
-    [imageStoreTopic]: (query) => this.#replicator.report(query as ImageStoreQuery),
-  };
+  readonly topics: Topics = imageStoreQuery.handle((request) => this.#replicator.report(request));
   readonly channelHandlers: ChannelHandlers = {
     [blobDownloadChannel]: ({ body }, stream) => serveDownload(this.blobs, body, stream),
     [blobUploadChannel]: async ({ body, isFromManager }, stream, signal) => {

@@ -3,12 +3,13 @@ import { getErrorMessage } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import { drainQuery } from "../../../model/parse/node-queries.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
-import { type DrainRequest, drainRequestTopic, drainTimeoutMs } from "../../../model/task/drain.ts";
+import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import type { DataPlaneStatus } from "../../step.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../session/reply.ts";
 
 export interface DataPlaneSyncOptions {
   readonly dataplane: DataPlane;
@@ -36,14 +37,11 @@ export class DataPlaneSync {
   /** This promise resolves when new assignments are set or applied. It is then replaced by a new promise. */
   #progress = Promise.withResolvers<void>();
   /** Handlers for the leader's drain requests. */
-  readonly topics: Topics = {
-    [drainRequestTopic]: (body) => {
-      const tasks = new Set((body as DrainRequest).taskIds); // The cast is safe because the leader serialized the same type.
-      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) =>
-        this.#waitUntilTasksLeaveLoadBalancers(tasks, signal),
-      );
-    },
-  };
+  readonly topics: Topics = drainQuery.handle(({ taskIds }) =>
+    withTimeout(drainTimeoutMs, this.#options.signal, (signal) =>
+      this.#waitUntilTasksLeaveLoadBalancers(new Set(taskIds), signal),
+    ),
+  );
 
   constructor(options: DataPlaneSyncOptions) {
     this.#options = options;

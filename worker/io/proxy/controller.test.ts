@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { ProxyState } from "../../../ingress/proxy-state.ts";
-import { accessLogTopic, type ProxyHealth, proxyStatusTopic } from "../../../model/http/node-status.ts";
+import type { ProxyHealth } from "../../../model/http/node-status.ts";
 import type { RoutesItem } from "../../../model/http/proxy-items.ts";
 import { parseRoutes } from "../../../model/http/route.ts";
+import { accessLogQuery, proxyDrainQuery, proxyStatusQuery } from "../../../model/parse/node-queries.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../../model/task/assignment.ts";
-import { proxyDrainTopic } from "../../../model/task/drain.ts";
 import { ProxyController, type ProxyDriver } from "./controller.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -188,7 +188,7 @@ test("assigns a hostname to the older service when two services claim it", async
 
 test("reports a task as busy while the proxy can send it requests or a request is still in progress", async () => {
   const { controller, fake, update } = createController();
-  const query = () => controller.topics[proxyDrainTopic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
+  const query = () => controller.topics[proxyDrainQuery.topic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
   await update(createRoutes(["10.0.1.2"]));
   expect(await query()).toEqual(["10.0.1.2"]);
   fake.busy.add("10.0.1.2");
@@ -201,9 +201,9 @@ test("reports a task as busy while the proxy can send it requests or a request i
 test("responds to requests for the ACME thumbprint and the access log", async () => {
   const { controller, update } = createController();
   await update(createRoutes([]), { kind: "proxySettings", trustedProxies: [], acmeThumbprint: "print" });
-  expect(await controller.topics[proxyStatusTopic]?.(null)).toEqual({ routes: {}, acmeThumbprint: "print" });
+  expect(await controller.topics[proxyStatusQuery.topic]?.(null)).toEqual({ routes: {}, acmeThumbprint: "print" });
   const query = (since: number, limit: number) =>
-    controller.topics[accessLogTopic]?.({ serviceId: "web", since, limit });
+    controller.topics[accessLogQuery.topic]?.({ serviceId: "web", since, limit });
   expect([await query(1, 9), await query(0, 1), await query(0, 0)]).toMatchObject([
     [{ time: 1 }, { time: 2 }],
     [{ time: 2 }],

@@ -10,20 +10,22 @@ import { proxyPorts } from "../../../model/http/claims.ts";
 import {
   type AccessLogEntry,
   type AccessLogRequest,
-  accessLogTopic,
   getEndTime,
   type ProxyHealth,
   type ProxyStatus,
-  proxyStatusTopic,
   type Rejection,
-  type TaskTrafficRequest,
-  taskTrafficTopic,
 } from "../../../model/http/node-status.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import {
+  accessLogQuery,
+  proxyDrainQuery,
+  proxyStatusQuery,
+  taskTrafficQuery,
+} from "../../../model/parse/node-queries.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
-import { drainTimeoutMs, type ProxyDrainRequest, proxyDrainTopic } from "../../../model/task/drain.ts";
+import { drainTimeoutMs, type ProxyDrainRequest } from "../../../model/task/drain.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../session/reply.ts";
 
 export type ProxyDriver = Pick<
   IngressProxy,
@@ -84,11 +86,10 @@ export class ProxyController {
 
   /** Handlers for the leader's queries. The casts are safe because the leader serialized the same types. */
   readonly topics: Topics = {
-    [proxyStatusTopic]: () => this.#getStatus(),
-    [accessLogTopic]: (body) => this.#getAccessLog(body as AccessLogRequest),
-    [taskTrafficTopic]: async (body) =>
-      (await this.#driver?.getTaskTraffic(`${(body as TaskTrafficRequest).serviceId}/`)) ?? [],
-    [proxyDrainTopic]: (body) => this.#listBusyTasks(body as ProxyDrainRequest),
+    ...proxyStatusQuery.handle(() => this.#getStatus()),
+    ...accessLogQuery.handle((request) => this.#getAccessLog(request)),
+    ...taskTrafficQuery.handle(async ({ serviceId }) => (await this.#driver?.getTaskTraffic(`${serviceId}/`)) ?? []),
+    ...proxyDrainQuery.handle((request) => this.#listBusyTasks(request)),
   };
 
   constructor(options: ProxyControllerOptions) {

@@ -3,14 +3,9 @@ import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
-import {
-  type ChannelHeader,
-  type ChannelQuery,
-  type ChannelRequest,
-  channelTopic,
-  type IncomingChannel,
-} from "../../../model/node/channel.ts";
-import type { Topics } from "./reply.ts";
+import type { ChannelHeader, ChannelRequest, IncomingChannel } from "../../../model/node/channel.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 
 /**
  * Handlers for incoming channels, by kind. When a handler resolves, its side of the stream is closed for writing. If a
@@ -45,7 +40,7 @@ export interface ChannelsOptions {
  */
 export class Channels implements ChannelOpener {
   readonly #options: ChannelsOptions;
-  readonly #topics: Record<string, Topics[string]> = {};
+  readonly #topics: Topics = {};
 
   constructor(options: ChannelsOptions) {
     this.#options = options;
@@ -58,12 +53,11 @@ export class Channels implements ChannelOpener {
 
   register(handlers: ChannelHandlers): void {
     for (const [kind, handler] of Object.entries(handlers)) {
-      this.#topics[channelTopic(kind)] = async (query) => {
-        // The cast is safe because the leader serialized the same type.
-        const { id, ...request } = query as ChannelQuery;
+      const topics = getChannelQuery(kind).handle(async ({ id, ...request }) => {
         const { stream, signal } = await this.#connect({ accept: id }, []);
         void stream.serve(() => handler(request, stream, signal));
-      };
+      });
+      Object.assign(this.#topics, topics);
     }
   }
 

@@ -4,6 +4,7 @@ import { finishDueWaits } from "../../../base/io/coalesced-wait.ts";
 import { enableWindowScaling } from "../../../base/io/http2-window.ts";
 import { limits } from "../../../base/limit.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Topics } from "../../../model/node/query.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { FragmentReceiver, FragmentSender, fragmentBytes, type Lane } from "../../../proto/fragments.ts";
@@ -11,7 +12,7 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { AssignmentPart } from "../../assignment-set.ts";
 import { parseAssignmentPart } from "./assignment-part.ts";
-import { handleLeaderRequest, type Topics } from "./reply.ts";
+import { handleLeaderRequest } from "./reply.ts";
 
 /** Receives the leader's messages. */
 export interface LeaderListener {

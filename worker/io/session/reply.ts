@@ -2,15 +2,10 @@ import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import { type DoctorStep, resticCheckTopic } from "../../../model/network/doctor.ts";
+import type { Topics } from "../../../model/node/query.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { DataPlane } from "../../data-plane.ts";
 import { requireBackupTools } from "../backup/restic/version.ts";
-
-/**
- * Handlers for the leader's requests, keyed by topic. Each handler takes the request body and returns the reply body,
- * both as JSON values.
- */
-export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
 
 /**
  * The maximum reply size. A larger reply would cause the session to be closed. The leader would then repeat the request

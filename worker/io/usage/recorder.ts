@@ -5,10 +5,11 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Topics } from "../../../model/node/query.ts";
+import { currentUsageQuery, usageHistoryQuery } from "../../../model/parse/node-queries.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import type { CurrentUsage, HistoricalUsage, HostUsage, PackedSeries, Usage } from "../../../model/usage/usage.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../session/reply.ts";
 import type { KernelMounts } from "./container-meter.ts";
 import { type DiskSpace, getDiskSpace, isFull } from "./disk-space.ts";
 import { computeIntervalUsage, type RunningTask, type Snapshot, takeSnapshot } from "./sampler.ts";
@@ -44,8 +45,8 @@ const averagingWindowMs = { least: 1_000, most: 20_000 } as const;
  */
 export class UsageRecorder {
   readonly topics: Topics = {
-    usage: () => this.#getCurrentUsage(),
-    "usage-history": (since) => this.#getHistoricalUsage(Number(since)),
+    ...currentUsageQuery.handle(() => this.#getCurrentUsage()),
+    ...usageHistoryQuery.handle((since) => this.#getHistoricalUsage(since)),
   };
   readonly #options: RecorderOptions;
   readonly #path: string;

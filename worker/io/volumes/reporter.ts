@@ -8,10 +8,10 @@ import {
   type VolumeInventory,
   type VolumeUsage,
 } from "../../../model/cluster/volume.ts";
+import type { Topics } from "../../../model/node/query.ts";
 import { type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../session/reply.ts";
 
 interface VolumeReporterOptions {
   readonly engine: Pick<Engine, "volumeStore" | "volume">;

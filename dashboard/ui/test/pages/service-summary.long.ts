@@ -3,7 +3,7 @@ import type { Locator } from "playwright-core";
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
-import { accessLogTopic } from "../../../../model/http/node-status.ts";
+import { accessLogQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
@@ -192,7 +192,7 @@ describe("a held canary update", () => {
     Object.assign(assertPresent(node.description, "description"), { proxy: {} });
     manager.queryClients.set("w1", {
       supports: () => true,
-      sendQuery: async (topic) => (topic === accessLogTopic ? entries : { routes: {} }),
+      sendQuery: async (topic) => (topic === accessLogQuery.topic ? entries : { routes: {} }),
     });
     await open("/services/web");
     await getSide("New revision").getByText("2 of the last 6 requests").waitFor();

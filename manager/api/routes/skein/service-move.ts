@@ -1,8 +1,8 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
-import { channelTopic } from "../../../../model/node/channel.ts";
 import { getHostname } from "../../../../model/node/description.ts";
+import { getChannelQuery } from "../../../../model/parse/node-queries.ts";
 import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
 import { moveOperationChannel, moveProgressTopic } from "../../../../model/volume/move-protocol.ts";
 import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
@@ -33,7 +33,7 @@ async function startMove(manager: ManagerBackend, { params, query, signal }: Cal
   const slot = slotText === "" ? undefined : Number(slotText);
   const source = locateSlotData(view, service, slot ?? listSlots(view, service)[0] ?? 1);
   for (const id of source === undefined ? [nodeId] : [source, nodeId]) {
-    if (manager.queryClientOf(id)?.supports(channelTopic(moveOperationChannel)) !== false) continue;
+    if (manager.queryClientOf(id)?.supports(getChannelQuery(moveOperationChannel).topic) !== false) continue;
     const reason = `node ${getName(manager, id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
     throw new SkeinError("PRECONDITION", { reason });
   }

@@ -17,9 +17,9 @@ import {
   type GetBlobRequest,
   type ImageStoreQuery,
   type ImageStoreReport,
-  imageStoreTopic,
 } from "../../../../model/image/node-protocol.ts";
 import type { ChannelRequest } from "../../../../model/node/channel.ts";
+import { imageStoreQuery } from "../../../../model/parse/node-queries.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../../../model/task/assignment.ts";
 import { MemoryEngine } from "../../../engine/test/memory.ts";
 import { taskWith } from "../../../test/sample.ts";
@@ -132,7 +132,7 @@ export class TestNode {
   }
 
   report(query: ImageStoreQuery = { waitMs: 0 }): Promise<ImageStoreReport> {
-    return assertPresent(this.store.topics[imageStoreTopic], "the topic")(query) as Promise<ImageStoreReport>;
+    return assertPresent(this.store.topics[imageStoreQuery.topic], "the topic")(query) as Promise<ImageStoreReport>;
   }
 
   /** Polls the report like the leader does, until every assigned image has the given state. */

@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../../base/error.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
+import type { Topics } from "../../../../model/node/query.ts";
 import type { TaskItem } from "../../../../model/task/assignment.ts";
 import {
   type DataRequest,
@@ -12,7 +13,6 @@ import {
 } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../session/channels.ts";
-import type { Topics } from "../../session/reply.ts";
 import { createMoveQueries } from "./queries.ts";
 import { MoveSource } from "./source.ts";
 import { MoveTarget } from "./target.ts";

@@ -1,4 +1,5 @@
 import { stat } from "node:fs/promises";
+import type { Topics } from "../../../../model/node/query.ts";
 import {
   fingerprintsTopic,
   missingPathsTopic,
@@ -9,7 +10,6 @@ import {
 import type { Engine } from "../../../engine/engine.ts";
 import { label } from "../../../naming.ts";
 import { findOutsideData } from "../../outside-data.ts";
-import type { Topics } from "../../session/reply.ts";
 import { requireLocalVolume } from "../local-directory.ts";
 import { listVolumeFiles } from "./file-list.ts";
 

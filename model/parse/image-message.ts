@@ -1,15 +1,6 @@
-import type { ImageCopy, ImageStoreReport } from "../../model/image/node-protocol.ts";
-import { sanitizeText } from "../../model/parse/node-message.ts";
-import {
-  boundedString,
-  choice,
-  count,
-  type Field,
-  list,
-  objectSchema,
-  readDocument,
-  text,
-} from "../../model/parse/schema.ts";
+import type { ImageCopy, ImageStoreReport } from "../image/node-protocol.ts";
+import { sanitizeText } from "./node-message.ts";
+import { boundedString, choice, count, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /**
  * The maximum length of an error message. Errors are stored in the image's record, and the whole record is rewritten
