@@ -1,6 +1,7 @@
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { proxyStatusQuery } from "../../../model/parse/node-queries.ts";
+import { runWithTimeout } from "../../io/controller/controller.ts";
 import { poll } from "./poll.ts";
 import type { AcmeTuning, CertificatePort } from "./port.ts";
 
@@ -51,9 +52,9 @@ export class ProxyReadiness {
 
   async #readThumbprint({ id }: Node): Promise<string | undefined> {
     const { queryClientOf, clock, signal } = this.#port;
-    const status = await clock
-      .withTimeout(queryTimeoutMs, signal, (deadline) => proxyStatusQuery.send(queryClientOf(id), null, deadline))
-      .catch(() => undefined);
+    const status = await runWithTimeout(clock, queryTimeoutMs, signal, (deadline) =>
+      proxyStatusQuery.send(queryClientOf(id), null, deadline),
+    ).catch(() => undefined);
     return status?.acmeThumbprint;
   }
 }

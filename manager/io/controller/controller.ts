@@ -57,12 +57,6 @@ export interface Job {
 export interface ControllerClock extends Clock {
   /** Rejects with the signal's reason if the signal aborts first. */
   readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Calls `work` with a signal that aborts when `signal` aborts, or with a TimeoutError after `ms`. */
-  readonly withTimeout: <Result>(
-    ms: number,
-    signal: AbortSignal,
-    work: (signal: AbortSignal) => Promise<Result>,
-  ) => Promise<Result>;
 }
 
 /** The parts of the leader that controllers use. */
@@ -92,4 +86,23 @@ export function planLazily(isNeeded: (view: IndexedView) => boolean, load: () =>
   };
   const loading: Job = { key: "load", failure: "failed to load a controller; retrying", run };
   return (context) => plan?.(context) ?? { jobs: isNeeded(context.view) ? [loading] : [] };
+}
+
+/** Calls `work` with a signal that aborts when `signal` aborts, or with a TimeoutError after `ms` on the clock. */
+export async function runWithTimeout<Result>(
+  clock: ControllerClock,
+  ms: number,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const [timer, timeout] = [new AbortController(), new AbortController()];
+  clock.sleep(ms, timer.signal).then(
+    () => timeout.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")),
+    () => undefined, // The work has ended.
+  );
+  try {
+    return await work(AbortSignal.any([signal, timeout.signal]));
+  } finally {
+    timer.abort();
+  }
 }

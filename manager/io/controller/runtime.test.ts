@@ -1,6 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
+import { abortable } from "../../../base/io/abortable.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
-import { type Controller, type Job, type LeaderPort, type Plan, planLazily } from "./controller.ts";
+import { type Controller, type Job, type LeaderPort, type Plan, planLazily, runWithTimeout } from "./controller.ts";
 import { VirtualLeader } from "./test/virtual-leader.ts";
 
 let world: TestLeader;
@@ -187,4 +188,14 @@ test("loads a planner once, and only when it is needed", async () => {
   expect(getRunTimes()).toEqual([0]);
   await leader.clock.advance(1_000);
   expect(load).toHaveBeenCalledOnce();
+});
+
+test("times out slow work on the injected clock, and leaves no timer after fast work", async () => {
+  await start();
+  const run = (work: Promise<string>): Promise<string> =>
+    runWithTimeout(port.clock, 100, port.signal, (signal) => abortable(work, signal)).catch(({ name }) => name);
+  expect([await run(Promise.resolve("done")), leader.clock.timerCount]).toEqual(["done", 0]);
+  const slow = run(hang());
+  await leader.clock.advance(100);
+  expect(await slow).toBe("TimeoutError");
 });

@@ -5,7 +5,6 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { createLoadMeter } from "../../../base/io/load.ts";
 import { wait } from "../../../base/io/wait.ts";
-import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
@@ -393,7 +392,7 @@ export class Leader implements ManagerBackend {
     const port: LeaderPort = {
       self,
       view: () => store.state,
-      clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), sleep: wait, withTimeout },
+      clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), sleep: wait },
       getPlanningTime: () => this.loop.now(),
       random,
       log,

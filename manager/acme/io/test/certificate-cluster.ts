@@ -3,7 +3,6 @@ import { createServer } from "node:http";
 import { asId, type NodeId } from "../../../../base/id.ts";
 import { realClock, realRandom } from "../../../../base/io/real.ts";
 import { wait } from "../../../../base/io/wait.ts";
-import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { type Labels, newMeta } from "../../../../model/cluster/meta.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
@@ -34,7 +33,6 @@ export class CertificateCluster {
     ...realClock,
     now: () => realClock.now() + this.#offsetMs,
     sleep: wait,
-    withTimeout,
   };
   /** Called before and after each of the leader's commits. */
   onCommit: (() => void) | undefined;

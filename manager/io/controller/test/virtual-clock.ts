@@ -31,22 +31,14 @@ export class VirtualClock implements ControllerClock {
         this.#timers.delete(timer);
         reject(signal.reason);
       };
-      const timer = this.#addTimer(ms, () => {
+      const fire = (): void => {
         signal.removeEventListener("abort", abort);
         resolve();
-      });
+      };
+      const timer = { at: this.#elapsedMs + Math.ceil(ms), fire };
+      this.#timers.add(timer);
       signal.addEventListener("abort", abort, { once: true });
     });
-
-  readonly withTimeout: ControllerClock["withTimeout"] = async (ms, signal, work) => {
-    const timeout = new AbortController();
-    const timer = this.#addTimer(ms, () => timeout.abort(new DOMException("timed out", "TimeoutError")));
-    try {
-      return await work(AbortSignal.any([signal, timeout.signal]));
-    } finally {
-      this.#timers.delete(timer);
-    }
-  };
 
   /** Fires each timer at its time. Before the time moves on, all work that needs no I/O runs to its end. */
   async advance(ms: number): Promise<void> {
@@ -68,12 +60,6 @@ export class VirtualClock implements ControllerClock {
   #move(ms: number): void {
     this.#elapsedMs += ms;
     this.#wall.now += ms;
-  }
-
-  #addTimer(ms: number, fire: () => void): Timer {
-    const timer = { at: this.#elapsedMs + Math.ceil(ms), fire };
-    this.#timers.add(timer);
-    return timer;
   }
 
   #getNextTime(): number {
