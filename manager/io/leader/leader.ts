@@ -58,7 +58,7 @@ import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/f
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { createAlertController } from "../monitoring/alerts.ts";
 import { createAutoscaleController, createUsageReader } from "../monitoring/autoscale-controller.ts";
-import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
+import { createCanaryController } from "../monitoring/canary-monitor.ts";
 import { createUsageController, UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
@@ -138,7 +138,6 @@ export class Leader implements ManagerBackend {
         this.sessions.updateAll();
         this.#scheduleReconcile();
         this.#startControllers();
-        this.#startCanaryMonitor();
         this.#startVolumeMoves();
         this.#startBackups();
       },
@@ -414,6 +413,7 @@ export class Leader implements ManagerBackend {
       createImageController(port),
       createUsageController(port.clock, this.usage),
       createCertificateController(port),
+      createCanaryController(port),
     ]);
   }
 
@@ -446,24 +446,6 @@ export class Leader implements ManagerBackend {
       onFatal,
       signal: this.#shutdown.signal,
     }).start();
-  }
-
-  #startCanaryMonitor(): void {
-    const { store, clock, log, onFatal } = this.#options;
-    const { signal } = this.#shutdown;
-    if (signal.aborted) return;
-    const monitor = new CanaryMonitor({
-      view: () => this.view(),
-      clock,
-      log,
-      submit: (command, submitSignal) => this.submit(command, submitSignal),
-      queryClientOf: (node) => this.queryClientOf(node),
-    });
-    const stopListening = store.onCommit((changes) => {
-      if (changes.some(({ change }) => CanaryMonitor.isAffectedBy(change))) monitor.run(signal).catch(onFatal);
-    });
-    signal.addEventListener("abort", stopListening, { once: true });
-    monitor.run(signal).catch(onFatal);
   }
 
   #refreshManagers(): void {

@@ -13,10 +13,11 @@ import { findProblems } from "../../api/overview/problem.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
 import { nodeStatus } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { CanaryMonitor } from "./canary-monitor.ts";
+import { VirtualLeader } from "../controller/test/virtual-leader.ts";
+import { createCanaryController } from "./canary-monitor.ts";
 
 const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";
-const { signal } = new AbortController();
+const periodMs = 2_000;
 
 /**
  * A test fixture with a two-replica service whose update is waiting for promotion. The test writes the proxy's
@@ -36,7 +37,7 @@ class Fixture {
     active: 0,
     isUnreachable: false,
   };
-  monitor = this.createMonitor();
+  #leader = this.#elect();
   readonly #log: AccessLogEntry[] = [];
 
   constructor(options: string) {
@@ -45,24 +46,28 @@ class Fixture {
     this.run(`create web replicas=2 skein.canary=1 ${options}`, "work", "update web image=web:2", "work");
   }
 
-  createMonitor(): CanaryMonitor {
-    return new CanaryMonitor({
-      view: () => this.world.state,
-      clock: { now: () => this.world.now },
-      submit: async (command) => this.world.turn([command]),
-      queryClientOf: (node) => ({
-        supports: () => true,
-        sendQuery: async (topic, request) => {
-          if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
-          if (topic === taskTrafficQuery.topic && this.isOlder) throw new Error("unknown topic");
-          if (topic === taskTrafficQuery.topic)
-            return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
-          const { endedAfter = 0, limit } = request as AccessLogRequest;
-          return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
-        },
+  changeLeader(): void {
+    this.#leader.stop();
+    this.#leader = this.#elect();
+  }
+
+  #elect(): VirtualLeader {
+    return new VirtualLeader(this.world, (port) => [
+      createCanaryController({
+        ...port,
+        queryClientOf: (node) => ({
+          supports: () => true,
+          sendQuery: async (topic, request) => {
+            if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
+            if (topic === taskTrafficQuery.topic && this.isOlder) throw new Error("unknown topic");
+            if (topic === taskTrafficQuery.topic)
+              return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
+            const { endedAfter = 0, limit } = request as AccessLogRequest;
+            return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
+          },
+        }),
       }),
-      log: (message) => expect.unreachable(message),
-    });
+    ]);
   }
 
   run(...lines: readonly string[]): void {
@@ -102,7 +107,10 @@ class Fixture {
   /** Returns the canary phase while the update is waiting for promotion, and the update state afterwards. */
   async checkAfter(ms: number): Promise<string | undefined> {
     this.run(`wait ${ms}`);
-    await this.monitor.runOnce(signal);
+    // Run exactly one check, at the current time.
+    this.world.now -= periodMs;
+    await this.#leader.clock.skip(periodMs);
+    expect(this.#leader.logs).toEqual([]);
     return this.service.updateStatus?.hold?.phase ?? this.service.updateStatus?.state;
   }
 
@@ -181,7 +189,7 @@ test("never promotes a manual canary automatically, but still enforces its error
 test("restarts the observation period after a leader change, and does not promote while no proxy replies", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
   await fixture.checkAfter(0);
-  fixture.monitor = fixture.createMonitor();
+  fixture.changeLeader();
   expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
   fixture.respond("canary", 200, 1);
   await fixture.checkAfter(2_000);

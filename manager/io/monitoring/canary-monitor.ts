@@ -1,15 +1,11 @@
-import type { Clock, Instant } from "../../../base/clock.ts";
-import { getErrorMessage } from "../../../base/error.ts";
+import type { Instant } from "../../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { accessLogTailMax } from "../../../model/api/route-responses.ts";
-import type { Command } from "../../../model/cluster/command.ts";
-import type { Change, View } from "../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { getEndTime } from "../../../model/http/node-status.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import type { NodeClient } from "../../../model/node/query.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { accessLogQuery, taskTrafficQuery } from "../../../model/parse/node-queries.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import {
@@ -22,15 +18,10 @@ import {
 import type { Service } from "../../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { type CanaryTraffic, evaluateCanary } from "../../plan/release/canary-decision.ts";
+import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 import { ProxyTally, sumCounts } from "./canary-tally.ts";
 
-export interface CanaryPort {
-  readonly view: () => View;
-  readonly clock: Pick<Clock, "now">;
-  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
-  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  readonly log: (message: string, fields: Record<string, unknown>) => void;
-}
+type CanaryPort = Pick<LeaderPort, "view" | "clock" | "queryClientOf" | "submit">;
 
 const periodMs = 2_000;
 const replyTimeoutMs = 3_000;
@@ -39,7 +30,6 @@ const auditName = "skein.canary";
 
 /** Counts the requests and errors of the canary tasks during one update attempt. */
 interface Tally {
-  readonly attempt: string;
   /** The time of the first query. */
   readonly since: Instant;
   readonly proxies: Map<NodeId, ProxyTally>;
@@ -52,52 +42,40 @@ interface Tally {
  * Promotes canary updates that stay healthy, and marks an update as failed if too many requests to its tasks fail. The
  * proxies count the requests of each task. The leader keeps the totals only in memory.
  */
-export class CanaryMonitor {
+export function createCanaryController(port: CanaryPort): Controller {
+  return {
+    name: "canaries",
+    watches: ({ table, row }) => table === "service" && row !== undefined && getMonitoredCanary(row) !== undefined,
+    plan: ({ view }) => {
+      const services = [...view.services()].map(getRequestedService).filter(isHeld).filter(getMonitoredCanary);
+      return { jobs: services.map((service) => new CanaryMonitor(port, service)) };
+    },
+  };
+}
+
+/** Monitors one update attempt. */
+class CanaryMonitor implements Job {
+  readonly key: string;
+  readonly repeatMs = periodMs;
+  readonly failure = "failed to check canary tasks";
+  readonly logFields: { readonly service: string };
+  readonly getRetryMs = (): number => periodMs;
   readonly #port: CanaryPort;
-  readonly #tallies = new Map<ServiceId, Tally>();
-  #isRunning = false;
+  readonly #serviceId: ServiceId;
+  #tally: Tally | undefined;
 
-  constructor(port: CanaryPort) {
+  constructor(port: CanaryPort, service: HeldService) {
+    this.key = getJobKey(service);
+    this.logFields = { service: service.spec.Name };
     this.#port = port;
+    this.#serviceId = service.id;
   }
 
-  /** Whether `run` must be called after this change. */
-  static isAffectedBy(change: Change): boolean {
-    return change.table === "service" && change.row !== undefined && getMonitoredCanary(change.row) !== undefined;
-  }
-
-  /** Runs until no update needs monitoring. Returns at once if the monitor is already running. */
   async run(signal: AbortSignal): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    while (!signal.aborted && this.#listServices().length > 0) {
-      await this.runOnce(signal);
-      await wait(periodMs, signal).catch(() => undefined); // Rejects only when the leader stops, which ends the loop.
-    }
-    this.#tallies.clear();
-    this.#isRunning = false;
-  }
-
-  async runOnce(signal: AbortSignal): Promise<void> {
-    const services = this.#listServices();
-    for (const id of this.#tallies.keys()) if (!services.some((service) => service.id === id)) this.#tallies.delete(id);
-    const check = (service: HeldService): Promise<void> =>
-      this.#check(service, signal).catch((error: unknown) => {
-        if (signal.aborted) return;
-        this.#port.log("failed to check canary tasks", { service: service.spec.Name, error: getErrorMessage(error) });
-      });
-    await Promise.all(services.map(check));
-  }
-
-  #listServices(): readonly HeldService[] {
-    return [...this.#port.view().services()]
-      .map(getRequestedService)
-      .filter(isHeld)
-      .filter((service) => getMonitoredCanary(service));
-  }
-
-  async #check(service: HeldService, signal: AbortSignal): Promise<void> {
     const { view, clock, submit } = this.#port;
+    const stored = view().service(this.#serviceId);
+    const service = stored && getRequestedService(stored);
+    if (service === undefined || !isHeld(service) || getJobKey(service) !== this.key) return;
     const canary = getMonitoredCanary(service);
     if (canary === undefined) return;
     const traffic = await this.#countRequests(service, canary, signal);
@@ -121,18 +99,15 @@ export class CanaryMonitor {
     const { view, clock } = this.#port;
     const isRouted = canary.receivesTraffic || canary.previewRoute !== undefined;
     if (!isRouted || getServiceSettings(service.spec).routes.length === 0) return undefined;
-    const attempt = getAttemptKey(service);
-    const existingTally = this.#tallies.get(service.id);
-    const tally: Tally =
-      existingTally?.attempt === attempt
-        ? existingTally
-        : { attempt, since: clock.now(), proxies: new Map(), responses: 0, stalledSince: undefined };
-    this.#tallies.set(service.id, tally);
+    this.#tally ??= { since: clock.now(), proxies: new Map(), responses: 0, stalledSince: undefined };
+    const tally = this.#tally;
     // A proxy that is not running sends no requests, so its reply is not needed.
     const nodes = listIngressNodes(view()).filter(
       ({ status, description }) => status.state === "ready" && description?.proxy?.error === undefined,
     );
-    const replies = await Promise.allSettled(nodes.map(({ id }) => this.#readProxy(id, service, tally, signal)));
+    const read = ({ id }: Node): Promise<ProxyTally> =>
+      runWithTimeout(clock, replyTimeoutMs, signal, (timeout) => this.#readProxy(id, service, tally, timeout));
+    const replies = await Promise.allSettled(nodes.map(read));
     const current = replies.flatMap((reply) => (reply.status === "fulfilled" ? [reply.value] : []));
     // The requests that were waiting on a node that no longer replies may have been answered since.
     const counts = sumCounts(
@@ -156,14 +131,13 @@ export class CanaryMonitor {
   async #readProxy(node: NodeId, service: Service, { proxies }: Tally, signal: AbortSignal): Promise<ProxyTally> {
     const proxy = proxies.get(node) ?? new ProxyTally();
     proxies.set(node, proxy);
-    const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
     try {
-      const reply = await taskTrafficQuery.send(this.#port.queryClientOf(node), { serviceId: service.id }, timeout);
+      const reply = await taskTrafficQuery.send(this.#port.queryClientOf(node), { serviceId: service.id }, signal);
       const addresses = this.#listCanaryAddresses(service);
       proxy.addCounters(reply.filter(({ address }) => addresses.has(address)));
     } catch (error) {
       if (proxy.hasCounters) throw error;
-      await this.#readAccessLog(node, service, proxy, timeout);
+      await this.#readAccessLog(node, service, proxy, signal);
     }
     return proxy;
   }
@@ -187,6 +161,10 @@ export class CanaryMonitor {
     const tasks = this.#listCanaryTasks(service).filter(isDesiredAlive);
     return new Set(tasks.flatMap((task) => task.gatewayAddress ?? []));
   }
+}
+
+function getJobKey(service: HeldService): string {
+  return `${service.id}/${getAttemptKey(service)}`;
 }
 
 /**
