@@ -139,7 +139,7 @@ export class VolumeLocator {
 
   /**
    * Waits for nodes that have not reported their volumes yet, because a node that has just joined may hold the data.
-   * The leader ends the wait for a node that stays silent (see `VolumeCollector`).
+   * The leader ends the wait for a node that stays silent (see `createVolumeReportController`).
    */
   #awaitReports(isRelevant = (node: Node) => node.spec.Availability !== "drain"): VolumeLocation | undefined {
     this.#unreportedNodes ??= [...this.#view.nodes()].filter(

@@ -60,7 +60,7 @@ import { createAlertController } from "../monitoring/alerts.ts";
 import { createAutoscaleController, createUsageReader } from "../monitoring/autoscale-controller.ts";
 import { createCanaryController } from "../monitoring/canary-monitor.ts";
 import { createUsageController, UsageCollector } from "../monitoring/usage-collector.ts";
-import { VolumeCollector } from "../monitoring/volume-collector.ts";
+import { createVolumeReportController } from "../monitoring/volume-collector.ts";
 import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
 import { createFollowController } from "../registry/follow-controller.ts";
 import { checkTag } from "../registry/tag-source.ts";
@@ -152,7 +152,6 @@ export class Leader implements ManagerBackend {
       (error) => log(error.message, { stack: error.stack }, "error"),
     );
     this.#managers = getManagerAddresses(store.state);
-    const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
     this.imageCache = new ImageCacheCoordinator({
       view: () => store.state,
       clock,
@@ -165,7 +164,6 @@ export class Leader implements ManagerBackend {
       recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
       observe: (observation: Observation) =>
         loop.observe(observation).then(() => {
-          volumes.onObservation(observation);
           if (observation.kind === "nodeStatus") this.#controllers?.onSessionChange(observation.nodeId);
         }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
@@ -414,6 +412,7 @@ export class Leader implements ManagerBackend {
       createUsageController(port.clock, this.usage),
       createCertificateController(port),
       createCanaryController(port),
+      createVolumeReportController(port),
     ]);
   }
 

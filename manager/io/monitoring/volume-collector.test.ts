@@ -1,27 +1,39 @@
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { storeStatus } from "../../plan/scenario/volumes.ts";
-import { reportTimeoutMs, VolumeCollector } from "./volume-collector.ts";
+import { VirtualLeader } from "../controller/test/virtual-leader.ts";
+import { createVolumeReportController, reportTimeoutMs } from "./volume-collector.ts";
 
-afterEach(() => vi.useRealTimers());
-
-test("places a service with a new volume when a connected node never reports its volumes", async () => {
-  vi.useFakeTimers();
+function start() {
   const scenario = new ScenarioRunner();
-  const { world } = scenario;
   for (const line of ["nodes w1", "store w1", "create db volume=data:/data"]) scenario.run(line);
-  const shutdown = new AbortController();
-  const client = { supports: () => true, sendQuery: () => new Promise<never>(() => undefined) };
-  const collector = new VolumeCollector(
-    { view: () => world.state, queryClientOf: () => client, submit: async (command) => world.turn([command]) },
-    { log: () => undefined, signal: shutdown.signal },
-  );
-  collector.onObservation(storeStatus(world, "w1", { storeId: "w1", hostname: "w1" }));
-  await vi.advanceTimersByTimeAsync(reportTimeoutMs - 1);
-  expect(scenario.run("tasks db")).toContain("waiting for a volume report from w1");
-  await vi.advanceTimersByTimeAsync(1);
+  const leader = new VirtualLeader(scenario.world, (port) => [createVolumeReportController(port)]);
+  return { scenario, leader, clock: leader.clock };
+}
+
+const hang = (): Promise<never> => new Promise(() => undefined);
+
+test("places a service with a new volume when a node keeps reconnecting without reporting its volumes", async () => {
+  const { scenario, leader, clock } = start();
+  for (const isConnected of [true, false, true]) {
+    expect(scenario.run("tasks db")).toContain("waiting for a volume report from w1");
+    leader.setSession("w1", isConnected ? { supports: () => true, sendQuery: hang } : undefined);
+    await clock.advance(reportTimeoutMs / 3);
+  }
   expect(scenario.run("tasks db")).toContain("db.1a assigned");
-  expect(world.state.volumeReport(asId("w1"))?.isPartial).toBe(true);
-  shutdown.abort();
+  expect([scenario.world.state.volumeReport(asId("w1"))?.isPartial, clock.timerCount]).toEqual([true, 0]);
+});
+
+test("requests the full list in each new session, and then waits for a change", async () => {
+  const { leader, clock } = start();
+  const requests: unknown[] = [];
+  const sendQuery = async (_: string, known: unknown): Promise<unknown> => {
+    requests.push(known ?? null);
+    return known === 7 ? hang() : { version: 7, inventory: { storeId: "w1", volumes: [] } };
+  };
+  for (let session = 0; session < 2; session += 1) {
+    leader.setSession("w1", { supports: () => true, sendQuery });
+    await clock.advance(reportTimeoutMs);
+  }
+  expect([requests, leader.logs, clock.timerCount]).toEqual([[null, 7, null, 7], [], 0]);
 });
