@@ -2,14 +2,14 @@ import { assertPresent } from "../../../base/assert.ts";
 import { version } from "../../../base/version.ts";
 import { backupStateTopic, type StateChunk } from "../../../model/backup/job.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
-import type { BackupPort } from "./port.ts";
+import type { LeaderPort } from "../../io/controller/controller.ts";
 
 /**
  * Sends a backup of the cluster state to the node, encrypted with the target's key. The format is the same as for
  * `skein swarm backup`.
  */
 export async function sendClusterState(
-  { view, now, snapshot, signal }: BackupPort,
+  { view, getPlanningTime, snapshot, signal }: LeaderPort,
   client: NodeClient,
   { jobId, key }: { readonly jobId: string; readonly key: string },
 ): Promise<void> {
@@ -18,7 +18,7 @@ export async function sendClusterState(
   const encrypt = createEncrypter([await getRecipient(key)]);
   const { index, chunks } = snapshot();
   const { id: clusterId } = assertPresent(view().cluster(), "the cluster");
-  const createdAt = new Date(now()).toISOString();
+  const createdAt = new Date(getPlanningTime()).toISOString();
   const file = await encrypt({ format: backupFormat, clusterId, index, createdAt, skeinVersion: version }, chunks);
   let offset = 0;
   const send = async (bytes: Uint8Array, isLast: boolean): Promise<void> => {

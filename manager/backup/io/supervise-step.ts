@@ -1,7 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { backupJobTopic, type JobPoll, type JobReport } from "../../../model/backup/job.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
@@ -9,7 +8,7 @@ import { getFilterTags } from "../../../model/backup/stored-backup.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { parseJobReport } from "../../../model/parse/backup/messages.ts";
-import type { BackupPort } from "./port.ts";
+import type { Job, LeaderPort } from "../../io/controller/controller.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
@@ -28,26 +27,15 @@ const maxUnsupportedPolls = 20;
 
 /**
  * Polls the node for the result of the backup run's current step, and submits that result. Polling continues if the
- * node reconnects. The signal aborts when the step has ended, and polling then stops. Never rejects.
+ * node reconnects.
  */
-export async function superviseStep(port: BackupPort, run: BackupRun): Promise<void> {
-  const { signal, log } = port;
-  const poller = new StepPoller(port, run);
-  while (!signal.aborted) {
-    let delayMs = pollDelayMs;
-    try {
-      const command = await poller.poll();
-      if (command !== undefined) await port.submit(command, signal);
-    } catch (error) {
-      if (!signal.aborted) log("failed to poll a backup job; retrying", { run: run.id, error: getErrorMessage(error) });
-      delayMs = retryMs;
-    }
-    await wait(delayMs, signal).catch(() => undefined);
-  }
-}
-
-class StepPoller {
-  readonly #port: BackupPort;
+export class StepPoller implements Job {
+  readonly key: string;
+  readonly repeatMs = pollDelayMs;
+  readonly failure = "failed to poll a backup job; retrying";
+  readonly logFields: { readonly run: string };
+  readonly getRetryMs = (): number => retryMs;
+  readonly #port: LeaderPort;
   readonly #run: BackupRun;
   readonly #nodeId: NodeId;
   #unsupportedPolls = 0;
@@ -57,14 +45,21 @@ class StepPoller {
    */
   #stateSentTo: NodeClient | undefined;
 
-  constructor(port: BackupPort, run: BackupRun) {
+  constructor(port: LeaderPort, run: BackupRun) {
+    this.key = `${run.job?.id ?? run.id} ${run.nodeId}`;
+    this.logFields = { run: run.id };
     this.#port = port;
     this.#run = run;
     this.#nodeId = assertPresent(run.nodeId, "the node assigned to an active backup run");
   }
 
+  async run(signal: AbortSignal): Promise<void> {
+    const command = await this.#poll(signal);
+    if (command !== undefined) await this.#port.submit(command, signal);
+  }
+
   /** Returns the command that records the node's reply, or undefined if there is nothing to record. */
-  async poll(): Promise<BackupCommand | undefined> {
+  async #poll(signal: AbortSignal): Promise<BackupCommand | undefined> {
     const { hostname, step } = this.#run;
     const client = this.#port.queryClientOf(this.#nodeId);
     const isSupported = client?.supports(backupJobTopic) === true;
@@ -76,19 +71,18 @@ class StepPoller {
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
     if (!isSupported) return undefined;
     try {
-      return await this.#queryNode(client);
+      return await this.#queryNode(client, signal);
     } catch (error) {
       // A closed session has no supported topics. The job keeps running on the node, and its result is fetched over the
       // next session.
       if (!client.supports(backupJobTopic)) return undefined;
-      if (!canFail || this.#port.signal.aborted) throw error;
+      if (!canFail || signal.aborted) throw error;
       return this.#toFailure(getErrorMessage(error));
     }
   }
 
-  async #queryNode(client: NodeClient): Promise<BackupCommand | undefined> {
+  async #queryNode(client: NodeClient, signal: AbortSignal): Promise<BackupCommand | undefined> {
     const { id, job, service, target, repository: path } = this.#run;
-    const { signal } = this.#port;
     if (job === undefined) {
       const query = { target, path, tags: getFilterTags(service?.name), nodeId: this.#nodeId };
       return { kind: "reportSnapshots", id, result: { snapshots: await listSnapshots(this.#port, query, signal) } };
@@ -97,7 +91,7 @@ class StepPoller {
       // The job was assigned to the previous leader. Do nothing, because the job is about to be restarted on this
       // leader's node.
       if (this.#nodeId !== this.#port.self) return undefined;
-      await sendClusterState(this.#port, client, { jobId: job.id, key: this.#getTarget().key });
+      await sendClusterState({ ...this.#port, signal }, client, { jobId: job.id, key: this.#getTarget().key });
       this.#stateSentTo = client;
     }
     const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };

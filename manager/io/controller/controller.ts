@@ -106,3 +106,8 @@ export async function runWithTimeout<Result>(
     timer.abort();
   }
 }
+
+/** Reports an error in one part of a plan, so that the other parts can continue. */
+export function createFailingJob(job: Omit<Job, "run">, error: unknown): Job {
+  return { ...job, run: () => Promise.reject(error) };
+}

@@ -35,8 +35,8 @@ import type {
 import { createEngine } from "../../api/engine/engine.ts";
 import { post } from "../../api/overview/webhook.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { createBackupController } from "../../backup/io/backup-controller.ts";
 import { SnapshotLister } from "../../backup/io/repository.ts";
-import { startBackupLoop } from "../../backup/io/start.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
@@ -139,7 +139,6 @@ export class Leader implements ManagerBackend {
         this.#scheduleReconcile();
         this.#startControllers();
         this.#startVolumeMoves();
-        this.#startBackups();
       },
     });
     this.loop = loop;
@@ -413,23 +412,8 @@ export class Leader implements ManagerBackend {
       createCertificateController(port),
       createCanaryController(port),
       createVolumeReportController(port),
+      createBackupController(port),
     ]);
-  }
-
-  #startBackups(): void {
-    const { self, store, log, onFatal } = this.#options;
-    startBackupLoop({
-      self,
-      view: () => store.state,
-      now: () => this.loop.now(),
-      log,
-      submit: (command, signal) => this.submit(command, signal),
-      queryClientOf: (node) => this.queryClientOf(node),
-      snapshot: () => this.snapshot(),
-      onCommit: (listener) => store.onCommit(listener),
-      onFatal,
-      signal: this.#shutdown.signal,
-    });
   }
 
   #startVolumeMoves(): void {
