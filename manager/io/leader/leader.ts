@@ -65,7 +65,7 @@ import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
 import { createFollowController } from "../registry/follow-controller.ts";
 import { checkTag } from "../registry/tag-source.ts";
 import type { Store } from "../store.ts";
-import { MoveLoop } from "../volume-move/loop.ts";
+import { createMoveController } from "../volume-move/move-controller.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { NoOpUpdateTracker } from "./repeated-updates.ts";
@@ -138,7 +138,6 @@ export class Leader implements ManagerBackend {
         this.sessions.updateAll();
         this.#scheduleReconcile();
         this.#startControllers();
-        this.#startVolumeMoves();
       },
     });
     this.loop = loop;
@@ -413,22 +412,8 @@ export class Leader implements ManagerBackend {
       createCanaryController(port),
       createVolumeReportController(port),
       createBackupController(port),
+      createMoveController(port),
     ]);
-  }
-
-  #startVolumeMoves(): void {
-    const { store, clock, log, onFatal } = this.#options;
-    new MoveLoop({
-      view: () => store.state,
-      clock,
-      log,
-      submit: (command, signal) => this.submit(command, signal),
-      queryClientOf: (node) => this.queryClientOf(node),
-      openChannel: (node, request, signal) => this.openChannel(node, request, signal),
-      onCommit: (listener) => store.onCommit(listener),
-      onFatal,
-      signal: this.#shutdown.signal,
-    }).start();
   }
 
   #refreshManagers(): void {

@@ -1,44 +1,22 @@
 import type { Duplex } from "node:stream";
-import type { Clock } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
-import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Command } from "../../../model/cluster/command.ts";
-import type { Change } from "../../../model/cluster/view.ts";
-import type { ChannelRequest } from "../../../model/node/channel.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import type { NodeClient } from "../../../model/node/query.ts";
 import { parseReplyJson } from "../../../model/parse/node-message.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { type MoveOperation, moveOperationChannel } from "../../../model/volume/move-protocol.ts";
-import type { IndexedView } from "../../store/reads.ts";
-
-/** The parts of the leader that volume moves need. */
-export interface MovePort {
-  readonly view: () => IndexedView;
-  readonly clock: Clock;
-  readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
-  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
-  readonly openChannel: (node: NodeId, request: ChannelRequest, signal: AbortSignal) => Promise<Duplex>;
-  /** Registers a commit listener. Returns a function that removes the listener. */
-  readonly onCommit: (listener: (changes: readonly { readonly change: Change }[]) => void) => () => void;
-  readonly onFatal: (error: unknown) => void;
-  /** Aborts when leadership is lost. */
-  readonly signal: AbortSignal;
-}
+import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 
 /** Whether the node has a session, and runs a version that supports moves. */
-export function acceptsMoves(port: Pick<MovePort, "queryClientOf">, node: NodeId): boolean {
+export function acceptsMoves(port: Pick<LeaderPort, "queryClientOf">, node: NodeId): boolean {
   return port.queryClientOf(node)?.supports(getChannelQuery(moveOperationChannel).topic) === true;
 }
 
 /** Runs an operation on a node, and returns the unvalidated response. Throws UNAVAILABLE if a connection failed. */
 export async function runOperation(
-  port: MovePort,
+  port: LeaderPort,
   nodeId: NodeId,
   operation: MoveOperation,
   signal: AbortSignal,
@@ -63,7 +41,7 @@ export async function runOperation(
 
 /** Returns the node's unvalidated reply, or undefined if the node runs a version that lacks the topic. */
 export async function runQuery(
-  port: MovePort,
+  port: LeaderPort,
   nodeId: NodeId,
   { topic, body }: { readonly topic: string; readonly body: unknown },
   signal: AbortSignal,
@@ -91,7 +69,7 @@ const progressPollMs = 10_000;
 
 /** Runs work on a node, and aborts the work if the node is connected but does not respond. */
 export async function withDeadline<Result>(
-  port: Pick<MovePort, "view">,
+  port: Pick<LeaderPort, "view" | "clock">,
   nodeId: NodeId,
   { ms, signal: outer, readProgress }: Deadline,
   work: (signal: AbortSignal) => Promise<Result>,
@@ -101,9 +79,10 @@ export async function withDeadline<Result>(
   const expire = async (): Promise<never> => {
     let progress: string | undefined;
     for (let idleMs = 0; idleMs < ms; idleMs += progressPollMs) {
-      await wait(progressPollMs, signal);
+      await port.clock.sleep(progressPollMs, signal);
       // A node that does not report its progress has made none.
-      const current = readProgress && (await withTimeout(progressPollMs, signal, readProgress).catch(() => progress));
+      const current =
+        readProgress && (await runWithTimeout(port.clock, progressPollMs, signal, readProgress).catch(() => progress));
       if (current !== progress) idleMs = -progressPollMs;
       progress = current;
     }
@@ -117,12 +96,12 @@ export async function withDeadline<Result>(
   }
 }
 
-export function getNodeName(port: Pick<MovePort, "view">, nodeId: NodeId): string {
+export function getNodeName(port: Pick<LeaderPort, "view">, nodeId: NodeId): string {
   const node = port.view().node(nodeId);
   return node === undefined ? nodeId : getHostname(node);
 }
 
-function createNodeError(port: MovePort, nodeId: NodeId, error: unknown): SkeinError {
+function createNodeError(port: LeaderPort, nodeId: NodeId, error: unknown): SkeinError {
   const reason = `node ${getNodeName(port, nodeId)}: ${getErrorMessage(error)}`;
   return new SkeinError(isInterruption(error) ? "UNAVAILABLE" : "PRECONDITION", { reason }, error);
 }

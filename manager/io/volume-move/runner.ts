@@ -4,7 +4,6 @@ import { omit } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { NodeId, ServiceId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { times } from "../../../base/limit.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -35,12 +34,12 @@ import {
   parseStrings,
 } from "../../volume/move-replies.ts";
 import { listSlotReplicas } from "../../volume/move-start.ts";
+import type { LeaderPort } from "../controller/controller.ts";
 import {
   acceptsMoves,
   getNodeName,
   isInterruption,
   longOperationMs,
-  type MovePort,
   runOperation,
   runQuery,
   withDeadline,
@@ -75,7 +74,7 @@ const sessionCheckMs = 250;
  * has stopped.
  */
 export class MoveRunner {
-  readonly #port: MovePort;
+  readonly #port: LeaderPort;
   readonly #serviceId: ServiceId;
   readonly #move: ActiveMove;
   readonly #stop = new AbortController();
@@ -83,7 +82,7 @@ export class MoveRunner {
   #listingMs = 0;
   #nextCommit = Promise.withResolvers<void>();
 
-  constructor(port: MovePort, serviceId: ServiceId, move: ActiveMove) {
+  constructor(port: LeaderPort, serviceId: ServiceId, move: ActiveMove) {
     this.#port = port;
     this.#serviceId = serviceId;
     this.#move = move;
@@ -118,7 +117,7 @@ export class MoveRunner {
         return await work();
       } catch (error) {
         if (!isInterruption(error) || attempt === resumeLimits.max) throw error;
-        await wait(resumeLimits.delayMs, this.#signal);
+        await this.#port.clock.sleep(resumeLimits.delayMs, this.#signal);
       }
     }
   }
@@ -307,8 +306,12 @@ export class MoveRunner {
     const startedAt = this.#port.clock.monotonic();
     for (this.#signal.throwIfAborted(); !condition(); this.#signal.throwIfAborted()) {
       if (this.#port.clock.monotonic() - startedAt > timeout.ms) throw new Error(timeout.error);
-      const timer = setTimeout(() => this.#checkConditions(), sessionCheckMs);
-      await abortable(this.#nextCommit.promise, this.#signal).finally(() => clearTimeout(timer));
+      const timer = new AbortController();
+      this.#port.clock.sleep(sessionCheckMs, timer.signal).then(
+        () => this.#checkConditions(),
+        () => undefined,
+      );
+      await abortable(this.#nextCommit.promise, this.#signal).finally(() => timer.abort());
     }
   }
 

@@ -1,14 +1,14 @@
 import type { ServiceId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
 import { isMoveStarting, type MoveStep } from "../../../model/volume/move.ts";
 import { getStartLimitsMs, getStartState } from "../../volume/move-start.ts";
-import { getNodeName, type MovePort } from "./port.ts";
+import type { LeaderPort } from "../controller/controller.ts";
+import { getNodeName } from "./port.ts";
 
 const pollMs = 100;
 
 /** Waits until the task has started on the target of a committed move. If it does not, the data is moved back. */
-export async function monitorStart(port: MovePort, id: ServiceId, moveId: string): Promise<void> {
+export async function monitorStart(port: LeaderPort, id: ServiceId, moveId: string): Promise<void> {
   const { view, clock, signal } = port;
   let last = { kind: "", since: 0 };
   for (;;) {
@@ -24,6 +24,6 @@ export async function monitorStart(port: MovePort, id: ServiceId, moveId: string
       await port.submit({ kind: "advanceMove", id, moveId, step }, signal);
       return;
     }
-    await wait(pollMs, signal);
+    await clock.sleep(pollMs, signal);
   }
 }

@@ -1,8 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import { getErrorMessage } from "../../../base/error.ts";
-import { wait } from "../../../base/io/wait.ts";
-import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -11,15 +8,25 @@ import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../model/v
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
+import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { parseRemovalOutcome } from "../../volume/move-replies.ts";
+import {
+  type Controller,
+  createFailingJob,
+  type Job,
+  type LeaderPort,
+  type Plan,
+  type PlanContext,
+  runWithTimeout,
+} from "../controller/controller.ts";
 import { signMark } from "./mark-signature.ts";
-import { acceptsMoves, isInterruption, longOperationMs, type MovePort, runOperation, withDeadline } from "./port.ts";
+import { acceptsMoves, isInterruption, longOperationMs, runOperation, withDeadline } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
 import { monitorStart } from "./start-monitor.ts";
 
 /**
- * The polling interval while the loop is waiting for a node. The loop waits for nodes when it moves volumes off a
+ * The polling interval while the controller is waiting for a node. It waits for nodes when it moves volumes off a
  * drained node and when it cleans up.
  */
 const recheckMs = 2_000;
@@ -29,100 +36,78 @@ const recheckMs = 2_000;
  */
 const blockedRecheckMs = 10_000;
 const retryMs = 30_000;
-/** The maximum sleep time. It limits how long a clock jump can delay the timer. */
-const maxSleepMs = 3_600_000;
 
 /**
  * Runs the active volume moves, and starts moves for drained nodes. Also marks replaced copies on their nodes, and
- * deletes expired volume copies and the data of failed moves. All work is derived from the cluster state. No timer runs while there is nothing to wait for.
+ * deletes expired volume copies and the data of failed moves. All work is derived from the cluster state.
  */
-export class MoveLoop {
-  readonly #port: MovePort;
-  /** The keys of the jobs in progress. */
-  readonly #jobs = new Set<string>();
-  /** For each failed job, the earliest time (on the monotonic clock) at which it may be retried. */
-  readonly #retryAt = new Map<string, number>();
-  #timer: NodeJS.Timeout | undefined;
-  #isScheduled = false;
+export function createMoveController(port: LeaderPort): Controller {
+  return {
+    name: "volume moves",
+    watches: (change) => affectsMoves(port.view(), change),
+    plan: (context) => new MovePlanner(port, context).plan(),
+  };
+}
 
-  constructor(port: MovePort) {
+function affectsMoves(view: IndexedView, { table, row }: Change): boolean {
+  if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
+  if (table === "volume" && (row?.supersededAt !== undefined || row?.decidedAt !== undefined)) return true;
+  if (table !== "node" && table !== "volume") return false;
+  return (
+    view.has("service", "trait", "movable") ||
+    view.has("volume", "superseded", "yes") ||
+    view.has("volume", "unmarked", "yes")
+  );
+}
+
+/** Computes one plan. Each method adds its jobs, and returns the time at which it must be called again. */
+class MovePlanner {
+  readonly #port: LeaderPort;
+  readonly #context: PlanContext;
+  readonly #jobs = new Map<string, Job>();
+
+  constructor(port: LeaderPort, context: PlanContext) {
     this.#port = port;
+    this.#context = context;
   }
 
-  start(): void {
-    const { signal, onCommit } = this.#port;
-    if (signal.aborted) return;
-    const stopListening = onCommit((changes) => {
-      if (changes.some(({ change }) => this.#isRelevant(change))) this.#schedule();
-    });
-    signal.addEventListener("abort", () => {
-      stopListening();
-      clearTimeout(this.#timer);
-    });
-    this.#reconcile();
-  }
-
-  #isRelevant({ table, row }: Change): boolean {
-    if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
-    if (table === "volume" && (row?.supersededAt !== undefined || row?.decidedAt !== undefined)) return true;
-    if (table !== "node" && table !== "volume") return false;
-    const view = this.#port.view();
-    return (
-      view.has("service", "trait", "movable") ||
-      view.has("volume", "superseded", "yes") ||
-      view.has("volume", "unmarked", "yes")
-    );
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    setImmediate(() => {
-      this.#isScheduled = false;
-      this.#reconcile();
-    });
-  }
-
-  #reconcile(): void {
-    const { view, clock, signal, log } = this.#port;
-    clearTimeout(this.#timer);
-    if (signal.aborted) return;
-    const now = clock.now();
-    const movingServices = view().find("service", "trait", "moving");
+  plan(): Plan {
+    const { view, now } = this.#context;
+    const movingServices = view.find("service", "trait", "moving");
     const wakeTimes: Instant[] = [];
     const runGuarded = (id: string, work: () => Instant): void => {
       try {
         wakeTimes.push(work());
       } catch (error) {
-        log("failed to plan a volume move", { id, reason: getErrorMessage(error) });
+        const job = { key: `error/${id}`, failure: "failed to plan a volume move", logFields: { id }, getRetryMs };
+        this.#jobs.set(job.key, createFailingJob(job, error));
       }
     };
     for (const { id, move } of movingServices) {
-      if (isMoveActive(move)) wakeTimes.push(this.#startJob(move.id, () => new MoveRunner(this.#port, id, move).run()));
-      if (isMoveStarting(move))
-        wakeTimes.push(this.#startJob(`start/${move.id}`, () => monitorStart(this.#port, id, move.id)));
+      if (isMoveActive(move)) this.#addJob(move.id, () => new MoveRunner(this.#port, id, move).run());
+      if (isMoveStarting(move)) this.#addJob(`start/${move.id}`, () => monitorStart(this.#port, id, move.id));
     }
-    const movableServices = view().find("service", "trait", "movable");
-    if (movableServices.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
+    const movableServices = view.find("service", "trait", "movable");
+    if (movableServices.length > 0 && [...view.nodes()].some(({ spec }) => spec.Availability === "drain"))
       for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, movingServices, now));
-    for (const copy of view().find("volume", "superseded", "yes"))
+    for (const copy of view.find("volume", "superseded", "yes"))
       runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
-    for (const copy of view().find("volume", "unmarked", "yes")) runGuarded(copy.id, () => this.#mark(copy, now));
-    const wakeAt = getMinimum(wakeTimes);
-    if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
+    for (const copy of view.find("volume", "unmarked", "yes")) runGuarded(copy.id, () => this.#mark(copy, now));
+    return { jobs: [...this.#jobs.values()], wakeAt: getMinimum(wakeTimes) };
   }
 
   /**
    * Starts the service's next volume move off a drained node. Each node is the source of at most one move at a time.
    */
   #drain(service: Service, movingServices: readonly Service[], now: Instant): Instant {
-    const view = this.#port.view();
+    const { view } = this.#context;
     const drainedSlot = isMoveInProgress(service.move) ? undefined : findDrainedSlot(view, service);
     if (drainedSlot === undefined || movingServices.some(({ move }) => move?.from === drainedSlot.from)) return never;
     const { attempt, at } = getNextAttempt(view, service.move, drainedSlot);
     if (at > now) return at;
     const key = `drain/${drainedSlot.from}`;
-    if (this.#jobs.has(key) || this.#port.queryClientOf(drainedSlot.from) === undefined) return now + recheckMs;
+    if (this.#jobs.has(key) || this.#context.running.has(key)) return never;
+    if (this.#port.queryClientOf(drainedSlot.from) === undefined) return now + recheckMs;
     const target = acceptsMoves(this.#port, drainedSlot.from)
       ? chooseMoveTarget(view, service, { ...drainedSlot, attempt }, (node) => acceptsMoves(this.#port, node))
       : { error: "the drained node runs an older version: upgrade skeind on that node" };
@@ -132,12 +117,12 @@ export class MoveLoop {
       "error" in target
         ? ({ kind: "noteBlockedMove", ...commandFields, ...target } as const)
         : ({ kind: "moveService", ...commandFields, ...target, drainAttempt: attempt } as const);
-    return this.#startJob(key, () => this.#port.submit(command, this.#port.signal));
+    return this.#addJob(key, () => this.#port.submit(command, this.#port.signal));
   }
 
   #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
     const { id, name, nodeId, reservedBy: moveId, expiresAt = never, fingerprint = "" } = copy;
-    const view = this.#port.view();
+    const { view } = this.#context;
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;
@@ -151,7 +136,7 @@ export class MoveLoop {
     if (!acceptsMoves(this.#port, nodeId)) return now + recheckMs;
     const operation: MoveOperation =
       moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name };
-    return this.#startJob(`${id}/${moveId}`, async () => {
+    return this.#addJob(`${id}/${moveId}`, async () => {
       const deadline = { ms: longOperationMs, signal: this.#port.signal };
       const outcome = parseRemovalOutcome(
         await withDeadline(this.#port, nodeId, deadline, (signal) =>
@@ -165,36 +150,25 @@ export class MoveLoop {
 
   /** Stores the latest decision about the copy on its node. The node's next volume report confirms the mark. */
   #mark(copy: Volume, now: Instant): Instant {
-    const { view, queryClientOf, signal } = this.#port;
+    const { view, clock, queryClientOf, signal } = this.#port;
     const [mark, client] = [getMissingMark(copy), queryClientOf(copy.nodeId)];
     if (mark === undefined || getAvailability(view(), copy) !== "available") return never;
     if (client?.supports(volumeMarkTopic) !== true) return now + (client === undefined ? recheckMs : retryMs);
-    return this.#startJob(`mark/${copy.id}/${mark.at}`, async () => {
+    return this.#addJob(`mark/${copy.id}/${mark.at}`, async () => {
       const request: MarkRequest = { name: copy.name, mark: signMark(view(), copy, mark) };
-      await withTimeout(retryMs, signal, (timeout) => client.sendQuery(volumeMarkTopic, request, timeout));
-      await wait(recheckMs, signal); // Gives the report time to arrive before the mark is sent again.
+      await runWithTimeout(clock, retryMs, signal, (timeout) => client.sendQuery(volumeMarkTopic, request, timeout));
+      await clock.sleep(recheckMs, signal); // Gives the report time to arrive before the mark is sent again.
     });
   }
 
-  /** Starts the job unless it is already running or has failed recently. Returns the time of the next attempt. */
-  #startJob(key: string, work: () => Promise<unknown>): Instant {
-    const { clock, log, signal } = this.#port;
-    const delayMs = (this.#retryAt.get(key) ?? 0) - clock.monotonic();
-    if (this.#jobs.has(key)) return never;
-    if (this.#retryAt.has(key) && delayMs > 0) return clock.now() + delayMs;
-    this.#retryAt.delete(key);
-    this.#jobs.add(key);
-    work()
-      .catch((error: unknown) => {
-        this.#retryAt.set(key, clock.monotonic() + (isInterruption(error) ? recheckMs : retryMs));
-        if (!signal.aborted)
-          log("a step of a volume move failed and will be retried", { key, reason: getErrorMessage(error) });
-      })
-      .finally(() => {
-        this.#jobs.delete(key);
-        this.#schedule();
-      })
-      .catch(this.#port.onFatal);
+  /** Returns `never`, because the runtime plans again when the job has ended. */
+  #addJob(key: string, run: Job["run"]): Instant {
+    const failure = "a step of a volume move failed and will be retried";
+    this.#jobs.set(key, { key, failure, logFields: { key }, getRetryMs, run });
     return never;
   }
+}
+
+function getRetryMs(error: unknown): number {
+  return isInterruption(error) ? recheckMs : retryMs;
 }
