@@ -23,15 +23,9 @@ export interface NodeStorage {
 /** Keyed by node ID. */
 export type StorageByNode = Readonly<Record<string, NodeStorage>>;
 
-/** Query: `DirectoryQuery`. Reply: `DirectoryInfo`. */
-export const backupDirectoryTopic = "backupDirectory";
-
 export interface DirectoryQuery {
   readonly targetUrl: string;
 }
-
-/** Query: `FilesQuery`. Reply: `FilesReply`. */
-export const backupFilesTopic = "backupFiles";
 
 export interface FilesQuery extends DirectoryQuery {
   readonly path: string;

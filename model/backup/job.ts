@@ -8,7 +8,7 @@ import type { RepositoryAccess } from "./target.ts";
 /*
  * The protocol between the leader and the node that runs restic. A backup run is a sequence of jobs. The leader sends
  * the current job to the node as an assignment, which contains no credentials. The leader then polls the job with the
- * `backupJobTopic` query, which carries the credentials.
+ * `backupJobQuery`, which carries the credentials.
  *
  * A node starts a job once it has received both the assignment and a poll. It keeps the job's final report on disk
  * until the assignment is removed. When the assignment is removed, the node cancels the job and unpauses the task. If
@@ -113,7 +113,7 @@ export interface DumpJob extends BackupChecks {
 }
 
 /**
- * Backs up the cluster state file, which the leader sends through `backupStateTopic`, under the name `stateFileName`.
+ * Backs up the cluster state file, which the leader sends through `backupStateQuery`, under the name `stateFileName`.
  * Runs only on the leader's node.
  */
 export interface StateJob extends BackupChecks {
@@ -200,9 +200,6 @@ export interface Snapshot {
   readonly tags: readonly string[];
 }
 
-/** Query: `JobPoll`. Reply: `JobReport`. */
-export const backupJobTopic = "backupJob";
-
 /**
  * Polls a backup job. The node replies when the job has ended, or after `waitMs`. If the job's assignment has not
  * arrived yet, the node reports the job as running.
@@ -241,9 +238,6 @@ export interface JobReport {
   readonly isUncached?: boolean;
 }
 
-/** Query: `SnapshotQuery`. Reply: `{ snapshots: Snapshot[] }`, which is empty if the repository does not exist. Takes no lock. */
-export const backupListTopic = "backupList";
-
 export interface SnapshotQuery {
   readonly repository: RepositoryAccess;
   /** Only snapshots that have all of these tags are listed. */
@@ -251,12 +245,6 @@ export interface SnapshotQuery {
   /** If set, these files from another node's directory are read instead of the target. */
   readonly files?: readonly RepositoryFile[];
 }
-
-/**
- * Query: `StateChunk`. Reply: null. The leader sends the chunks in order. They may arrive before the job's assignment
- * does.
- */
-export const backupStateTopic = "backupState";
 
 export interface StateChunk {
   readonly id: string;

@@ -150,6 +150,11 @@ export function mayHoldLocalData({ content, isStale, isChosen }: Volume): boolea
   return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
 }
 
+export interface UsageRequest {
+  readonly names: readonly string[];
+  readonly withContainers: boolean;
+}
+
 /** An entry in a node's reply about volume disk usage. */
 export interface VolumeUsage {
   readonly name: string;

@@ -1,6 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
+import type { DirectoryInfo, DirectoryQuery, FilesQuery, FilesReply } from "../backup/directory.ts";
+import type { JobPoll, JobReport, Snapshot, SnapshotQuery, StateChunk } from "../backup/job.ts";
+import type { UsageRequest, VolumeUsage } from "../cluster/volume.ts";
 import type {
   AccessLogEntry,
   AccessLogRequest,
@@ -13,10 +16,16 @@ import type { ChannelQuery } from "../node/channel.ts";
 import { NodeQuery } from "../node/query.ts";
 import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
 import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";
+import type { MarkRequest } from "../volume/mark.ts";
+import type { MoveProgress, OutsideDataReport, VolumesQuery } from "../volume/move-protocol.ts";
+import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
+import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
 import { parseImageStoreReport } from "./image-message.ts";
+import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
 import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus } from "./proxy-message.ts";
 import { parseTaskTrafficReply } from "./task-traffic.ts";
 import { parseCurrentUsage, parsePastUsage } from "./usage-message.ts";
+import { type InventoryReply, parseInventoryReply, parseVolumeUsage } from "./volume-message.ts";
 
 /* All queries from the leader to a node. Nodes of other versions use the same topics, so a topic must never change. */
 
@@ -52,3 +61,33 @@ export const proxyDrainQuery = new NodeQuery<ProxyDrainRequest, readonly TaskId[
 );
 
 export const imageStoreQuery = new NodeQuery<ImageStoreQuery, ImageStoreReport>("image-store", parseImageStoreReport);
+
+/** A long poll. The node replies when the version of its list differs from the version in the request. */
+export const volumeListQuery = new NodeQuery<number | null, InventoryReply>("volumes", parseInventoryReply);
+export const volumeUsageQuery = new NodeQuery<UsageRequest, readonly VolumeUsage[]>("volume-usage", parseVolumeUsage);
+export const volumeMarkQuery = new NodeQuery<MarkRequest, void>("volume-mark", ignoreReply);
+
+/** Takes the ID of a move. Only the source node has its progress. */
+export const moveProgressQuery = new NodeQuery<string, MoveProgress>("volume-move-progress", parseMoveProgress);
+/** Takes a list of host paths, and returns the paths that do not exist on the node. */
+export const missingPathsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-paths", parseStrings);
+export const outsideDataQuery = new NodeQuery<VolumesQuery, OutsideDataReport>(
+  "volume-move-outside-data",
+  parseOutsideDataReport,
+);
+export const fingerprintsQuery = new NodeQuery<VolumesQuery, readonly string[]>(
+  "volume-move-fingerprints",
+  parseFingerprints,
+);
+
+export const backupJobQuery = new NodeQuery<JobPoll, JobReport>("backupJob", parseJobReport);
+/** Returns an empty list if the repository does not exist. Takes no lock. */
+export const backupListQuery = new NodeQuery<
+  SnapshotQuery,
+  { readonly snapshots: readonly Snapshot[] },
+  readonly Snapshot[]
+>("backupList", parseSnapshotList);
+/** The leader sends the chunks in order. They may arrive before the job's assignment does. */
+export const backupStateQuery = new NodeQuery<StateChunk, void>("backupState", ignoreReply);
+export const backupDirectoryQuery = new NodeQuery<DirectoryQuery, DirectoryInfo>("backupDirectory", parseDirectoryInfo);
+export const backupFilesQuery = new NodeQuery<FilesQuery, FilesReply>("backupFiles", parseFilesReply);

@@ -5,7 +5,7 @@ import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocu
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
 
-interface InventoryReply {
+export interface InventoryReply {
   readonly version: number;
   readonly inventory: Omit<VolumeInventory, "isOverdue">;
 }

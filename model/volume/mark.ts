@@ -20,9 +20,6 @@ export interface VolumeMark {
   readonly isUnverified?: boolean;
 }
 
-/** The query topic that stores a mark on a node. The request is a `MarkRequest`. */
-export const volumeMarkTopic = "volume-mark";
-
 export interface MarkRequest {
   readonly name: string;
   readonly mark: VolumeMark;

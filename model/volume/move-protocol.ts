@@ -14,18 +14,6 @@ export const moveOperationChannel = "volume-move";
  * `DataRequest`.
  */
 export const moveDataChannel = "volume-data";
-/**
- * The query topic for requesting a move's progress from the source node. The request is the move's ID, and the reply is
- * a `MoveProgress`.
- */
-export const moveProgressTopic = "volume-move-progress";
-
-/** The query topic that takes a list of host paths, and replies with the paths that do not exist on the node. */
-export const missingPathsTopic = "volume-move-paths";
-/** The query topic that takes a `VolumesQuery`, and replies with an `OutsideDataReport`. */
-export const outsideDataTopic = "volume-move-outside-data";
-/** The query topic that takes a `VolumesQuery`, and replies with the fingerprint of each volume. */
-export const fingerprintsTopic = "volume-move-fingerprints";
 
 export type VolumesQuery = Omit<MoveOperationBase, "moveId">;
 

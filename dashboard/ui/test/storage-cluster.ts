@@ -10,8 +10,8 @@ import type { Change } from "../../../model/cluster/view.ts";
 import type { CertificateFailure } from "../../../model/http/certificate.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { moveProgressTopic } from "../../../model/volume/move-protocol.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
 
 const mebibyte = 2 ** 20;
@@ -68,7 +68,7 @@ export class StorageCluster {
   }
 
   async #reply(node: string, topic: string): Promise<unknown> {
-    if (topic === moveProgressTopic)
+    if (topic === moveProgressQuery.topic)
       return { bytes: 48 * mebibyte, pass: 1, passBytes: 48 * mebibyte, passDoneBytes: 12 * mebibyte };
     await this.measurement;
     return [...this.simulation.node(node).volumes.keys()].map((name) => ({ name, bytes: 48 * mebibyte }));

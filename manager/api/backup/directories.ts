@@ -1,17 +1,11 @@
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import {
-  backupDirectoryTopic,
-  backupFilesTopic,
-  type FilesQuery,
-  type FilesReply,
-  type RepositoryFile,
-  type StorageByNode,
-} from "../../../model/backup/directory.ts";
+import type { FilesQuery, FilesReply, RepositoryFile, StorageByNode } from "../../../model/backup/directory.ts";
 import type { Snapshot } from "../../../model/backup/job.ts";
 import { type BackupTarget, getTargetKind } from "../../../model/backup/target.ts";
-import { parseDirectoryInfo, parseFilesReply } from "../../../model/parse/backup/directory.ts";
+import type { NodeQuery } from "../../../model/node/query.ts";
+import { backupDirectoryQuery, backupFilesQuery } from "../../../model/parse/node-queries.ts";
 import { maxRecordedNodes } from "../../backup/known-repositories.ts";
 import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend } from "../backend.ts";
@@ -32,9 +26,8 @@ export async function inspectDirectories(
   if (getTargetKind(targetUrl) !== "directory") return {};
   const nodeIds = [...manager.view().nodes()].map(({ id }) => id).slice(0, maxRecordedNodes);
   const replies = await queryNodes(manager, nodeIds, {
-    topic: backupDirectoryTopic,
-    body: { targetUrl },
-    parse: parseDirectoryInfo,
+    query: backupDirectoryQuery,
+    request: { targetUrl },
     signal,
   });
   return Object.fromEntries([...replies].map(([nodeId, directory]) => [nodeId, { directory, repositories: [] }]));
@@ -73,9 +66,8 @@ export async function readDirectories(manager: ManagerBackend, read: DirectoryRe
   const recordedIds = Object.keys(target.nodes ?? {}).map((id) => asId<"node">(id));
   const query: FilesQuery = { targetUrl: target.url, path };
   const replies = await queryNodes(manager, [managerId, ...read.nodeIds, ...lastRunIds.keys(), ...recordedIds], {
-    topic: backupFilesTopic,
-    body: query,
-    parse: parseFilesReply,
+    query: backupFilesQuery,
+    request: query,
     signal,
   });
   const snapshots = new Map<string, Snapshot>();
@@ -111,7 +103,8 @@ export async function readDirectories(manager: ManagerBackend, read: DirectoryRe
   if (!replies.has(managerId)) await add([], list(managerId));
   for (const [nodeId, runId] of lastRunIds) {
     // A node that is not upgraded yet cannot send the files. That node has already received this password for a backup.
-    const isOutdated = supportsBackups(manager, nodeId) && !manager.queryClientOf(nodeId)?.supports(backupFilesTopic);
+    const isOutdated =
+      supportsBackups(manager, nodeId) && !backupFilesQuery.isSupportedBy(manager.queryClientOf(nodeId));
     if (isOutdated && ![...snapshots.values()].some(({ tags }) => tags.includes(`backup=${runId}`)))
       await add([], list(nodeId));
   }
@@ -127,35 +120,31 @@ async function fetchFiles(
 ): Promise<FilesReply> {
   try {
     const client = manager.queryClientOf(nodeId);
-    if (client === undefined) throw new Error("the node is not connected");
-    return parseFilesReply(
-      await withTimeout(transferTimeoutMs, signal, (within) => client.sendQuery(backupFilesTopic, query, within)),
-    );
+    return await withTimeout(transferTimeoutMs, signal, (within) => backupFilesQuery.send(client, query, within));
   } catch (error) {
     const subject = `${query.targetUrl} on node ${getNodeName(manager.view(), nodeId)}`;
     throw new SkeinError("UNKNOWN", { reason: `failed to read ${subject}: ${getErrorMessage(error)}` });
   }
 }
 
-interface NodeQuery<Reply> {
-  readonly topic: string;
-  readonly body: object;
-  readonly parse: (json: unknown) => Reply;
+interface Broadcast<Request, Reply> {
+  readonly query: NodeQuery<Request, Reply>;
+  readonly request: Request;
   readonly signal: AbortSignal;
 }
 
 /** Returns the replies in the order of `nodeIds`. Omits the nodes that fail or do not reply in time. */
-async function queryNodes<Reply>(
+async function queryNodes<Request, Reply>(
   manager: ManagerBackend,
   nodeIds: readonly NodeId[],
-  { topic, body, parse, signal }: NodeQuery<Reply>,
+  { query, request, signal }: Broadcast<Request, Reply>,
 ): Promise<ReadonlyMap<NodeId, Reply>> {
   const results = await Promise.allSettled(
     [...new Set(nodeIds)].map(async (nodeId) => {
       const client = manager.queryClientOf(nodeId);
-      if (client?.supports(topic) !== true) return [];
-      const reply = await withTimeout(inspectTimeoutMs, signal, (within) => client.sendQuery(topic, body, within));
-      return [[nodeId, parse(reply)] as const];
+      if (!query.isSupportedBy(client)) return [];
+      const reply = await withTimeout(inspectTimeoutMs, signal, (within) => query.send(client, request, within));
+      return [[nodeId, reply] as const];
     }),
   );
   signal.throwIfAborted();

@@ -2,11 +2,12 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
-import { backupListTopic, type Snapshot } from "../../../model/backup/job.ts";
+import type { Snapshot } from "../../../model/backup/job.ts";
 import { backupLabel, requireSafeStackName } from "../../../model/backup/policy.ts";
 import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { backupListQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend, SnapshotRequest } from "../backend.ts";
@@ -29,7 +30,7 @@ export function selectTarget(view: View, { spec }: Service, requested: string | 
 }
 
 export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolean {
-  return manager.queryClientOf(nodeId)?.supports(backupListTopic) === true;
+  return backupListQuery.isSupportedBy(manager.queryClientOf(nodeId));
 }
 
 /**

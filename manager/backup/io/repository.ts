@@ -2,9 +2,9 @@ import { createHmac } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { backupListTopic, type Snapshot, type SnapshotQuery } from "../../../model/backup/job.ts";
+import type { Snapshot, SnapshotQuery } from "../../../model/backup/job.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
-import { parseSnapshotList } from "../../../model/parse/backup/messages.ts";
+import { backupListQuery } from "../../../model/parse/node-queries.ts";
 import type { ManagerBackend, SnapshotRequest } from "../../api/backend.ts";
 
 type RepositoryLocation = Pick<BackupTarget, "url" | "key" | "credentials">;
@@ -29,10 +29,8 @@ export async function listSnapshots(
   const location = typeof target === "string" ? manager.view().backupTarget(target) : target;
   const client = manager.queryClientOf(nodeId);
   if (location === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the backup target was removed" });
-  if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
   const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags, ...(files && { files }) };
-  const reply = await withTimeout(listTimeoutMs, signal, (within) => client.sendQuery(backupListTopic, query, within));
-  return parseSnapshotList(reply);
+  return await withTimeout(listTimeoutMs, signal, (within) => backupListQuery.send(client, query, within));
 }
 
 const maxConcurrentListings = 16;

@@ -1,7 +1,8 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { version } from "../../../base/version.ts";
-import { backupStateTopic, type StateChunk } from "../../../model/backup/job.ts";
+import type { StateChunk } from "../../../model/backup/job.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
+import { backupStateQuery } from "../../../model/parse/node-queries.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 
 /**
@@ -23,7 +24,7 @@ export async function sendClusterState(
   let offset = 0;
   const send = async (bytes: Uint8Array, isLast: boolean): Promise<void> => {
     const chunk: StateChunk = { id: jobId, offset, data: Buffer.from(bytes).toString("base64"), isLast };
-    await client.sendQuery(backupStateTopic, chunk, signal);
+    await backupStateQuery.send(client, chunk, signal);
     offset += bytes.length;
   };
   // age produces chunks of 64 KiB. Chunks of this size do not delay the session's heartbeats.

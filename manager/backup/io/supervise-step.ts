@@ -2,12 +2,12 @@ import { assertPresent } from "../../../base/assert.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
-import { backupJobTopic, type JobPoll, type JobReport } from "../../../model/backup/job.ts";
+import type { JobPoll, JobReport } from "../../../model/backup/job.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { getFilterTags } from "../../../model/backup/stored-backup.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
-import { parseJobReport } from "../../../model/parse/backup/messages.ts";
+import { backupJobQuery } from "../../../model/parse/node-queries.ts";
 import type { Job, LeaderPort } from "../../io/controller/controller.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
@@ -62,7 +62,7 @@ export class StepPoller implements Job {
   async #poll(signal: AbortSignal): Promise<BackupCommand | undefined> {
     const { hostname, step } = this.#run;
     const client = this.#port.queryClientOf(this.#nodeId);
-    const isSupported = client?.supports(backupJobTopic) === true;
+    const isSupported = client !== undefined && backupJobQuery.isSupportedBy(client);
     this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
     // Only the node may fail the install step, because the leader cannot determine whether the volumes were left in a
     // usable state.
@@ -75,7 +75,7 @@ export class StepPoller implements Job {
     } catch (error) {
       // A closed session has no supported topics. The job keeps running on the node, and its result is fetched over the
       // next session.
-      if (!client.supports(backupJobTopic)) return undefined;
+      if (!backupJobQuery.isSupportedBy(client)) return undefined;
       if (!canFail || signal.aborted) throw error;
       return this.#toFailure(getErrorMessage(error));
     }
@@ -95,7 +95,7 @@ export class StepPoller implements Job {
       this.#stateSentTo = client;
     }
     const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };
-    const report = parseJobReport(await client.sendQuery(backupJobTopic, poll, signal));
+    const report = await backupJobQuery.send(client, poll, signal);
     return this.#shouldStoreProgress(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import { getVolumeStoreId } from "../../../model/cluster/volume.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
-import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
+import { volumeListQuery } from "../../../model/parse/node-queries.ts";
 import { isReportAwaited } from "../../volume/copies.ts";
 import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
 import { verifyMarks } from "../volume-move/mark-signature.ts";
@@ -23,7 +23,7 @@ export function createVolumeReportController(port: LeaderPort): Controller {
     planNode: (nodeId, { view, running }) => {
       const [node, client] = [view.node(nodeId), port.queryClientOf(nodeId)];
       const jobs: Job[] = [];
-      if (client?.supports("volumes") === true) jobs.push(createPoll(port, nodeId, client));
+      if (client !== undefined && volumeListQuery.isSupportedBy(client)) jobs.push(createPoll(port, nodeId, client));
       // The deadline outlasts a session, so that a node cannot postpone it by reconnecting.
       if (node !== undefined && isReportAwaited(view, node) && (client !== undefined || running.has(deadlineKey)))
         jobs.push(createDeadline(port, nodeId));
@@ -33,7 +33,7 @@ export function createVolumeReportController(port: LeaderPort): Controller {
 }
 
 function createPoll({ view, submit }: LeaderPort, nodeId: NodeId, client: NodeClient): Job {
-  let known: number | undefined;
+  let known: number | null = null;
   return {
     key: client,
     repeatMs: pollDelayMs,
@@ -41,7 +41,7 @@ function createPoll({ view, submit }: LeaderPort, nodeId: NodeId, client: NodeCl
     logFields: { nodeId },
     getRetryMs: () => retryMs,
     run: async (signal) => {
-      const { version, inventory } = parseInventoryReply(await client.sendQuery("volumes", known, signal));
+      const { version, inventory } = await volumeListQuery.send(client, known, signal);
       await submit({ kind: "reportVolumes", nodeId, inventory: verifyMarks(view(), inventory) }, signal);
       known = version;
     },

@@ -2,15 +2,16 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
+import { parseRemovalOutcome } from "../../../model/parse/move-message.ts";
+import { volumeMarkQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getMissingMark, type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
+import { getMissingMark } from "../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { parseRemovalOutcome } from "../../volume/move-replies.ts";
 import {
   type Controller,
   createFailingJob,
@@ -153,10 +154,10 @@ class MovePlanner {
     const { view, clock, queryClientOf, signal } = this.#port;
     const [mark, client] = [getMissingMark(copy), queryClientOf(copy.nodeId)];
     if (mark === undefined || getAvailability(view(), copy) !== "available") return never;
-    if (client?.supports(volumeMarkTopic) !== true) return now + (client === undefined ? recheckMs : retryMs);
+    if (!volumeMarkQuery.isSupportedBy(client)) return now + (client === undefined ? recheckMs : retryMs);
     return this.#addJob(`mark/${copy.id}/${mark.at}`, async () => {
-      const request: MarkRequest = { name: copy.name, mark: signMark(view(), copy, mark) };
-      await runWithTimeout(clock, retryMs, signal, (timeout) => client.sendQuery(volumeMarkTopic, request, timeout));
+      const request = { name: copy.name, mark: signMark(view(), copy, mark) };
+      await runWithTimeout(clock, retryMs, signal, (timeout) => volumeMarkQuery.send(client, request, timeout));
       await clock.sleep(recheckMs, signal); // Gives the report time to arrive before the mark is sent again.
     });
   }

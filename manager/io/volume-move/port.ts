@@ -4,6 +4,7 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import type { NodeQuery } from "../../../model/node/query.ts";
 import { parseReplyJson } from "../../../model/parse/node-message.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { type MoveOperation, moveOperationChannel } from "../../../model/volume/move-protocol.ts";
@@ -11,7 +12,7 @@ import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 
 /** Whether the node has a session, and runs a version that supports moves. */
 export function acceptsMoves(port: Pick<LeaderPort, "queryClientOf">, node: NodeId): boolean {
-  return port.queryClientOf(node)?.supports(getChannelQuery(moveOperationChannel).topic) === true;
+  return getChannelQuery(moveOperationChannel).isSupportedBy(port.queryClientOf(node));
 }
 
 /** Runs an operation on a node, and returns the unvalidated response. Throws UNAVAILABLE if a connection failed. */
@@ -39,17 +40,16 @@ export async function runOperation(
   }
 }
 
-/** Returns the node's unvalidated reply, or undefined if the node runs a version that lacks the topic. */
-export async function runQuery(
+/** Returns the node's reply, or undefined if the node runs a version that lacks the query. */
+export async function runQuery<Request, Reply>(
   port: LeaderPort,
   nodeId: NodeId,
-  { topic, body }: { readonly topic: string; readonly body: unknown },
+  { query, request }: { readonly query: NodeQuery<Request, Reply>; readonly request: Request },
   signal: AbortSignal,
-): Promise<unknown> {
+): Promise<Reply | undefined> {
   try {
     const client = port.queryClientOf(nodeId);
-    if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
-    return client.supports(topic) ? await client.sendQuery(topic, body, signal) : undefined;
+    return client === undefined || query.isSupportedBy(client) ? await query.send(client, request, signal) : undefined;
   } catch (error) {
     signal.throwIfAborted();
     throw createNodeError(port, nodeId, error);

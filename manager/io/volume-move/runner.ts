@@ -7,32 +7,27 @@ import { abortable } from "../../../base/io/abortable.ts";
 import { times } from "../../../base/limit.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import type { NodeQuery } from "../../../model/node/query.ts";
+import { parseFingerprints, parseSourceReport, parseStrings } from "../../../model/parse/move-message.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
+import {
+  fingerprintsQuery,
+  missingPathsQuery,
+  moveProgressQuery,
+  outsideDataQuery,
+} from "../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, getTaskRegistryAuth, isHeld } from "../../../model/release/hold.ts";
 import { getAuthForImage } from "../../../model/service/registry-auth.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../model/volume/move.ts";
-import {
-  fingerprintsTopic,
-  missingPathsTopic,
-  moveProgressTopic,
-  outsideDataTopic,
-  type SourceReport,
-  type VolumesQuery,
-} from "../../../model/volume/move-protocol.ts";
+import type { SourceReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
 import { withStoredImage } from "../../assign/image-items.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
 import { getTaskSpec } from "../../plan/reconcile/outdated.ts";
 import { getNextTask } from "../../volume/copies.ts";
 import { findMoveProblem, hasSlotStopped, mayStopSlot } from "../../volume/move-checks.ts";
 import { findOutsideDataProblem, listRequiredPaths } from "../../volume/move-needs.ts";
-import {
-  parseFingerprints,
-  parseOutsideDataReport,
-  parseSourceReport,
-  parseStrings,
-} from "../../volume/move-replies.ts";
 import { listSlotReplicas } from "../../volume/move-start.ts";
 import type { LeaderPort } from "../controller/controller.ts";
 import {
@@ -153,13 +148,13 @@ export class MoveRunner {
     this.#requireEligibleTarget();
     const required = listRequiredPaths(this.#port.view(), this.#service, this.#move);
     const paths = required.map(({ path }) => path);
-    const missing = paths.length === 0 ? [] : parseStrings((await this.#query(to, missingPathsTopic, paths)) ?? []);
+    const missing = paths.length === 0 ? [] : ((await this.#query(to, missingPathsQuery, paths)) ?? []);
     const first = required.find(({ path }) => missing.includes(path));
     if (first !== undefined)
       throw new Error(
         `${first.kind} ${first.path} does not exist on ${getNodeName(this.#port, to)}: add it there first`,
       );
-    const report = parseOutsideDataReport((await this.#query(from, outsideDataTopic, this.#volumesQuery)) ?? {});
+    const report = (await this.#query(from, outsideDataQuery, this.#volumesQuery)) ?? { hasContainer: false, data: [] };
     const problem = findOutsideDataProblem(this.#service, report, getNodeName(this.#port, from));
     if (problem !== undefined) throw new Error(problem);
   }
@@ -260,7 +255,7 @@ export class MoveRunner {
   }
 
   async #readFingerprints(node: NodeId): Promise<readonly string[]> {
-    return parseFingerprints((await this.#query(node, fingerprintsTopic, this.#volumesQuery)) ?? []);
+    return (await this.#query(node, fingerprintsQuery, this.#volumesQuery)) ?? [];
   }
 
   get #volumesQuery(): VolumesQuery {
@@ -319,15 +314,15 @@ export class MoveRunner {
     const { id: moveId, volumes: names } = this.#move;
     const operation = { ...step, moveId, serviceId: this.#serviceId, names };
     const readProgress = async (signal: AbortSignal): Promise<string> =>
-      JSON.stringify(await runQuery(this.#port, node, { topic: moveProgressTopic, body: moveId }, signal));
+      JSON.stringify(await runQuery(this.#port, node, { query: moveProgressQuery, request: moveId }, signal));
     const ms = step.kind === "inspect" || step.kind === "prepare" ? longOperationMs : this.#stallMs;
     const deadline = { ms, signal: this.#signal, ...(step.kind === "copy" && { readProgress }) };
     return withDeadline(this.#port, node, deadline, (signal) => runOperation(this.#port, node, operation, signal));
   }
 
-  #query(node: NodeId, topic: string, body: unknown): Promise<unknown> {
+  #query<Request, Reply>(node: NodeId, query: NodeQuery<Request, Reply>, request: Request): Promise<Reply | undefined> {
     return withDeadline(this.#port, node, { ms: this.#stallMs, signal: this.#signal }, (signal) =>
-      runQuery(this.#port, node, { topic, body }, signal),
+      runQuery(this.#port, node, { query, request }, signal),
     );
   }
 

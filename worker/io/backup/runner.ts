@@ -5,26 +5,17 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import {
-  backupDirectoryTopic,
-  backupFilesTopic,
-  type DirectoryInfo,
-  type DirectoryQuery,
-  type FilesQuery,
-} from "../../../model/backup/directory.ts";
-import {
-  type BackupJobItem,
-  backupJobTopic,
-  backupListTopic,
-  backupStateTopic,
-  type JobPoll,
-  type JobReport,
-  type Snapshot,
-  type SnapshotQuery,
-  type StateChunk,
-} from "../../../model/backup/job.ts";
+import type { DirectoryInfo, DirectoryQuery } from "../../../model/backup/directory.ts";
+import type { BackupJobItem, JobPoll, JobReport, Snapshot, SnapshotQuery } from "../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Topics } from "../../../model/node/query.ts";
+import {
+  backupDirectoryQuery,
+  backupFilesQuery,
+  backupJobQuery,
+  backupListQuery,
+  backupStateQuery,
+} from "../../../model/parse/node-queries.ts";
 import type { Log } from "../log.ts";
 import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
@@ -76,14 +67,11 @@ const maxErrorLength = 3_000;
 /** Runs the backup jobs that the leader assigns to this node. See model/backup/job.ts for the protocol. */
 export class BackupRunner {
   readonly topics: Topics = {
-    // The casts are safe because the leader serialized the same types.
-    [backupJobTopic]: (poll) => this.#poll(poll as JobPoll),
-    [backupListTopic]: (query) => this.#list(query as SnapshotQuery),
-    [backupDirectoryTopic]: (query) =>
-      this.#readDirectory(query as DirectoryQuery, (url) => this.#inspectNewTarget(url)),
-    [backupFilesTopic]: (query) =>
-      this.#readDirectory(query as FilesQuery, () => readRepositoryFiles(query as FilesQuery)),
-    [backupStateTopic]: async (chunk) => this.#getUpload((chunk as StateChunk).id).add(chunk as StateChunk),
+    ...backupJobQuery.handle((poll) => this.#poll(poll)),
+    ...backupListQuery.handle((query) => this.#list(query)),
+    ...backupDirectoryQuery.handle((query) => this.#readDirectory(query, (url) => this.#inspectNewTarget(url))),
+    ...backupFilesQuery.handle((query) => this.#readDirectory(query, () => readRepositoryFiles(query))),
+    ...backupStateQuery.handle(async (chunk) => this.#getUpload(chunk.id).add(chunk)),
   };
   readonly #options: BackupRunnerOptions;
   readonly #store: BackupStore;

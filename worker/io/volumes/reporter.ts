@@ -5,11 +5,12 @@ import { wait } from "../../../base/io/wait.ts";
 import {
   maxVolumesPerNode,
   type ReportedVolume,
+  type UsageRequest,
   type VolumeInventory,
   type VolumeUsage,
 } from "../../../model/cluster/volume.ts";
 import type { Topics } from "../../../model/node/query.ts";
-import { type MarkRequest, volumeMarkTopic } from "../../../model/volume/mark.ts";
+import { volumeListQuery, volumeMarkQuery, volumeUsageQuery } from "../../../model/parse/node-queries.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
 
@@ -30,12 +31,9 @@ const measureTimeoutMs = 8_000;
  */
 export class VolumeReporter {
   readonly topics: Topics = {
-    volumes: (version) => this.#poll(version),
-    "volume-usage": (request) => this.#measure(request as UsageRequest), // The cast is safe because the leader serialized the same type.
-    [volumeMarkTopic]: (request) => {
-      const { name, mark } = request as MarkRequest; // The cast is safe because the leader serialized the same type.
-      return this.#options.engine.volumeStore.writeMark(name, mark);
-    },
+    ...volumeListQuery.handle((known) => this.#poll(known)),
+    ...volumeUsageQuery.handle((request) => this.#measure(request)),
+    ...volumeMarkQuery.handle(({ name, mark }) => this.#options.engine.volumeStore.writeMark(name, mark)),
   };
   readonly #options: VolumeReporterOptions;
   /**
@@ -52,7 +50,7 @@ export class VolumeReporter {
     this.#options = options;
   }
 
-  async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
+  async #poll(known: number | null): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watchLoop ??= this.#watch();
     const poll = ++this.#pollCount;
     // Wake up any long poll from an earlier session. That poll then fails, because this request replaces it.
@@ -115,11 +113,6 @@ export class VolumeReporter {
     await Promise.all(Array.from({ length: 4 }, measureNext));
     return usage;
   }
-}
-
-interface UsageRequest {
-  readonly names: readonly string[];
-  readonly withContainers: boolean;
 }
 
 /** If there are too many volumes, the volumes with data are reported first. */

@@ -4,7 +4,7 @@ import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../../../mode
 import type { View } from "../../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
-import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
+import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import { createUserLookup, findMountingTasks, getAvailability, listCopies } from "../../../volume/copies.ts";
 import type { ManagerBackend } from "../../backend.ts";
@@ -122,8 +122,8 @@ async function requestUsage(
   const request = async ([nodeId, onNode]: readonly [NodeId, readonly Volume[]]): Promise<void> => {
     const body = { names: onNode.map(({ name }) => name), withContainers };
     const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
-    const reply = await manager.queryClientOf(nodeId)?.sendQuery("volume-usage", body, timeoutSignal);
-    for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
+    const reply = await volumeUsageQuery.send(manager.queryClientOf(nodeId), body, timeoutSignal);
+    for (const candidate of reply) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
   const availableCopies = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");
   // Failures are ignored. If a node does not respond, its volumes are listed without a size.

@@ -2,11 +2,10 @@ import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
 import { getHostname } from "../../../../model/node/description.ts";
-import { getChannelQuery } from "../../../../model/parse/node-queries.ts";
+import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
 import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
-import { moveOperationChannel, moveProgressTopic } from "../../../../model/volume/move-protocol.ts";
+import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
 import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
-import { parseMoveProgress } from "../../../volume/move-replies.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../../call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
@@ -84,10 +83,8 @@ async function requestProgress(
 ): Promise<ServiceMove["Progress"]> {
   const timeout = AbortSignal.any([signal, AbortSignal.timeout(progressTimeoutMs)]);
   // Ignore errors from a node that does not respond. The status is still useful without the progress.
-  const progress = await manager
-    .queryClientOf(move.from)
-    ?.sendQuery(moveProgressTopic, move.id, timeout)
-    .then(parseMoveProgress)
+  const progress = await moveProgressQuery
+    .send(manager.queryClientOf(move.from), move.id, timeout)
     .catch(() => undefined);
   if (progress === undefined || (progress.pass === 0 && progress.bytes === 0)) return undefined;
   const { bytes, pass, passBytes, passDoneBytes, deltaMs } = progress;

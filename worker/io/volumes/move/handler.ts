@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../../base/error.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import type { Topics } from "../../../../model/node/query.ts";
+import { moveProgressQuery } from "../../../../model/parse/node-queries.ts";
 import type { TaskItem } from "../../../../model/task/assignment.ts";
 import {
   type DataRequest,
@@ -9,7 +10,6 @@ import {
   type MoveOperation,
   moveDataChannel,
   moveOperationChannel,
-  moveProgressTopic,
 } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../session/channels.ts";
@@ -63,7 +63,7 @@ export class VolumeMoveHandler {
     this.#options = options;
     this.topics = {
       ...createMoveQueries(options.engine),
-      [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? initialMoveProgress,
+      ...moveProgressQuery.handle(async (moveId) => this.#sources.get(moveId)?.source.progress ?? initialMoveProgress),
     };
     this.#target = new MoveTarget(options.engine, options.pullImage);
   }

@@ -1,12 +1,7 @@
 import { stat } from "node:fs/promises";
 import type { Topics } from "../../../../model/node/query.ts";
-import {
-  fingerprintsTopic,
-  missingPathsTopic,
-  type OutsideDataReport,
-  outsideDataTopic,
-  type VolumesQuery,
-} from "../../../../model/volume/move-protocol.ts";
+import { fingerprintsQuery, missingPathsQuery, outsideDataQuery } from "../../../../model/parse/node-queries.ts";
+import type { OutsideDataReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import { label } from "../../../naming.ts";
 import { findOutsideData } from "../../outside-data.ts";
@@ -18,11 +13,10 @@ const queryTimeoutMs = 3_600_000;
 
 /** Handles the leader's read-only queries during a volume move. */
 export function createMoveQueries(engine: Engine): Topics {
-  // The casts are safe because the leader serialized the same types.
   return {
-    [missingPathsTopic]: (paths) => findMissingPaths(paths as readonly string[]),
-    [outsideDataTopic]: (query) => reportOutsideData(engine, query as VolumesQuery),
-    [fingerprintsTopic]: (query) => computeFingerprints(engine, query as VolumesQuery),
+    ...missingPathsQuery.handle(findMissingPaths),
+    ...outsideDataQuery.handle((query) => reportOutsideData(engine, query)),
+    ...fingerprintsQuery.handle((query) => computeFingerprints(engine, query)),
   };
 }
 

@@ -1,12 +1,12 @@
-import { outsideDataList } from "../../model/parse/outside-data.ts";
-import { choice, count, flag, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import type { RemovalOutcome } from "../../model/volume/move.ts";
+import type { RemovalOutcome } from "../volume/move.ts";
 import {
   initialMoveProgress,
   type MoveProgress,
   type OutsideDataReport,
   type SourceReport,
-} from "../../model/volume/move-protocol.ts";
+} from "../volume/move-protocol.ts";
+import { outsideDataList } from "./outside-data.ts";
+import { choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
