@@ -42,9 +42,6 @@ export interface ProbeStep {
   readonly conntrackTable?: true;
 }
 
-/** The query that checks a node's backup tools. If a tool is unusable, the query fails with the cause and the fix. */
-export const resticCheckTopic = "restic-check";
-
 export interface Destination {
   readonly host: string;
   readonly port: number;

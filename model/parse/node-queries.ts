@@ -12,6 +12,7 @@ import type {
   TaskTrafficRequest,
 } from "../http/node-status.ts";
 import type { ImageStoreQuery, ImageStoreReport } from "../image/node-protocol.ts";
+import type { DoctorStep, ProbeResult } from "../network/doctor.ts";
 import type { ChannelQuery } from "../node/channel.ts";
 import { NodeQuery } from "../node/query.ts";
 import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
@@ -20,6 +21,7 @@ import type { MarkRequest } from "../volume/mark.ts";
 import type { MoveProgress, OutsideDataReport, VolumesQuery } from "../volume/move-protocol.ts";
 import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
 import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
+import { parseClockReply, parseProbeResults } from "./doctor-message.ts";
 import { parseImageStoreReport } from "./image-message.ts";
 import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
 import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus } from "./proxy-message.ts";
@@ -38,6 +40,15 @@ export function getChannelQuery(kind: string): NodeQuery<ChannelQuery, void> {
 
 /** The node replies once its load balancers have stopped sending traffic to all of the listed tasks. */
 export const drainQuery = new NodeQuery<DrainRequest, void>("drain", ignoreReply);
+
+export const clockQuery = new NodeQuery<null, { readonly now: Instant }>("clock", parseClockReply);
+export const doctorQuery = new NodeQuery<
+  DoctorStep,
+  { readonly results: readonly ProbeResult[] | undefined },
+  readonly ProbeResult[]
+>("doctor", parseProbeResults);
+/** Checks the node's backup tools. If a tool is unusable, the query fails with the cause and the fix. */
+export const resticCheckQuery = new NodeQuery<null, void>("restic-check", ignoreReply);
 
 export const currentUsageQuery = new NodeQuery<null, CurrentUsage>("usage", parseCurrentUsage);
 /** Returns the samples since the given time on the node's clock. */

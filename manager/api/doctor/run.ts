@@ -7,16 +7,14 @@ import {
   type DoctorReport,
   type DoctorStep,
   maxDoctorGroupSize,
-  type ProbeKind,
   type ProbeResult,
   type ProbeStep,
-  probeKinds,
-  resticCheckTopic,
 } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { boundedString, choice, integer, list, objectSchema, readDocument } from "../../../model/parse/schema.ts";
+import type { NodeQuery } from "../../../model/node/query.ts";
+import { clockQuery, doctorQuery, resticCheckQuery } from "../../../model/parse/node-queries.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ClockReading, checkClocks } from "./clocks.ts";
@@ -33,18 +31,6 @@ export interface DoctorOptions {
 
 const maxConcurrentGroups = 16;
 const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000, restic: 15_000 } as const;
-
-const shortString = boundedString(1_000);
-const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
-const result = objectSchema<ProbeResult>(
-  { kind, peer: shortString, subject: shortString, failure: shortString },
-  { defaults: { kind: "mesh", subject: "" } },
-);
-const replySchema = objectSchema<{ results: readonly ProbeResult[] }>(
-  { results: list(result, 500) },
-  { defaults: { results: [] } },
-);
-const timeSchema = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
 
 /** Runs connectivity tests between the given nodes. */
 export async function runDoctor(nodes: readonly Node[], options: DoctorOptions): Promise<DoctorReport> {
@@ -110,7 +96,7 @@ class DoctorRun {
       this.report.add("node", [node], { cause, fix, isWarning: true });
     const engineDefect = findEngineDefect(node.description?.engineVersion ?? "");
     if (engineDefect !== undefined) this.report.add("node", [node], engineDefect);
-    if (client.supports("doctor")) return true;
+    if (doctorQuery.isSupportedBy(client)) return true;
     const cause = "runs an older version of Skein and was not tested";
     this.report.add("node", [node], { cause, fix: "upgrade the node", isWarning: true });
     return false;
@@ -154,11 +140,11 @@ class DoctorRun {
   }
 
   async #checkRestic(node: Node): Promise<void> {
-    if (this.#options.manager.queryClientOf(node.id)?.supports(resticCheckTopic) === false) {
+    if (this.#options.manager.queryClientOf(node.id)?.supports(resticCheckQuery.topic) === false) {
       const cause = "runs an older version of Skein, so restic was not tested";
       return this.report.add("restic", [node], { cause, fix: "upgrade the node", isWarning: true });
     }
-    const problem = await this.#request(node, resticCheckTopic, null, stepTimeoutsMs.restic).then(
+    const problem = await this.#request(node, resticCheckQuery, null, stepTimeoutsMs.restic).then(
       () => undefined,
       (error: unknown) => ({ cause: "cannot run backups or restores", fix: getErrorMessage(error) }),
     );
@@ -168,23 +154,28 @@ class DoctorRun {
   async #readClock(node: Node): Promise<void> {
     const { clock } = this.#options;
     const before = clock.now();
-    const { now } = readDocument(timeSchema, await this.#request(node, "clock", null, stepTimeoutsMs.clock));
+    const { now } = await this.#request(node, clockQuery, null, stepTimeoutsMs.clock);
     const errorMs = (clock.now() - before) / 2;
     this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
   }
 
   async #runStep(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
-    return readDocument(replySchema, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
+    return await this.#request(node, doctorQuery, step, stepTimeoutsMs[step.step]);
   }
 
   /**
    * Sends a request to a node. The request continues even if the client disconnects, so that nodes still clean up their
    * test resources.
    */
-  async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
+  async #request<Request, Reply, Result>(
+    { id }: Node,
+    query: NodeQuery<Request, Reply, Result>,
+    request: Request,
+    ms: number,
+  ): Promise<Result> {
     const client = this.#options.manager.queryClientOf(id);
     if (client === undefined) throw new Error("the node lost its connection to the leader");
-    return await withTimeout(ms, new AbortController().signal, (signal) => client.sendQuery(topic, body, signal));
+    return await withTimeout(ms, new AbortController().signal, (signal) => query.send(client, request, signal));
   }
 
   #recordFailure(node: Node, error: unknown): void {

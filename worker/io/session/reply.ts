@@ -1,8 +1,8 @@
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import { type DoctorStep, resticCheckTopic } from "../../../model/network/doctor.ts";
 import type { Topics } from "../../../model/node/query.ts";
+import { clockQuery, doctorQuery, resticCheckQuery } from "../../../model/parse/node-queries.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { DataPlane } from "../../data-plane.ts";
 import { requireBackupTools } from "../backup/restic/version.ts";
@@ -40,9 +40,8 @@ export function createDoctorTopics({
   readonly clock: Clock;
 }): Topics {
   return {
-    clock: async () => ({ now: clock.now() }),
-    // The cast is safe because the leader serialized the same type.
-    doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }),
-    [resticCheckTopic]: () => requireBackupTools({ PATH: process.env["PATH"] }),
+    ...clockQuery.handle(async () => ({ now: clock.now() })),
+    ...doctorQuery.handle(async (step) => ({ results: await dataplane.diagnose?.(step) })),
+    ...resticCheckQuery.handle(() => requireBackupTools({ PATH: process.env["PATH"] })),
   };
 }
