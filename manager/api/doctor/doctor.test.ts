@@ -1,10 +1,10 @@
+import { resticCheckQuery } from "../../../model/parse/node-queries.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
 import {
   type DoctorReport,
   type DoctorStep,
   type ProbeResult,
-  resticCheckTopic,
 } from "../../../model/network/doctor.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
@@ -44,9 +44,9 @@ function addNode(
   };
   endpoint.manager.put("node", sample.node(name, name));
   endpoint.manager.queryClients.set(name, {
-    supports: (topic) => (topic === resticCheckTopic ? checkRestic !== undefined : !isFormer),
+    supports: (topic) => (topic === resticCheckQuery.topic ? checkRestic !== undefined : !isFormer),
     sendQuery: async (topic, body) => {
-      if (topic === resticCheckTopic) return await checkRestic?.();
+      if (topic === resticCheckQuery.topic) return await checkRestic?.();
       return topic === "clock" ? { now: sample.at + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) });
     },
   });
