@@ -19,8 +19,8 @@ describe.each([
   const runs = seed === undefined ? Number(process.env["RUNS"] ?? size) : 1;
   const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
-  test.each(starts)("upholds all invariants in random histories, starting from seed %i", (start) => {
+  test.each(starts)("upholds all invariants in random histories, starting from seed %i", async (start) => {
     for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
-      expect(runSeed(item, hasStorage)).toBe(undefined);
+      expect(await runSeed(item, hasStorage)).toBe(undefined);
   });
 });

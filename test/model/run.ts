@@ -19,27 +19,29 @@ const planningModes: readonly TestLeaderOptions[] = [
  * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all
  * invariants held.
  */
-export function runSeed(seed: number, hasStorage = false): string | undefined {
+export async function runSeed(seed: number, hasStorage = false): Promise<string | undefined> {
   const lines = (hasStorage ? generateStorageOperations : generateOperations)(new Random(seed));
   const mode = { ...planningModes[seed % planningModes.length], hasStorage };
-  const rule = findViolation(lines, mode);
+  const rule = await findViolation(lines, mode);
   if (rule === undefined) return undefined;
-  const short = shrink(lines, mode, rule);
+  const short = await shrink(lines, mode, rule);
   const replay = `SEED=${seed} ${JSON.stringify(mode)}, ${lines.length} lines, shrunk to:`;
-  return [findViolation(short, mode) ?? rule, replay, ...short].join("\n");
+  return [(await findViolation(short, mode)) ?? rule, replay, ...short].join("\n");
 }
 
 /** Runs a history and returns the violated invariant, if any. */
-function findViolation(lines: readonly string[], mode: SimulationOptions): string | undefined {
+async function findViolation(lines: readonly string[], mode: SimulationOptions): Promise<string | undefined> {
   const simulation = new ClusterSimulation(mode);
   try {
-    for (const line of lines) simulation.take(line);
-    simulation.converge();
+    for (const line of lines) await simulation.take(line);
+    await simulation.converge();
     return undefined;
   } catch (error) {
     if (error instanceof InvariantViolation) return error.message;
     // Failed assertions in the production code also count as violations.
     return error instanceof Error ? `${error.message}\n${error.stack}` : String(error);
+  } finally {
+    simulation.stop();
   }
 }
 
@@ -47,13 +49,13 @@ function findViolation(lines: readonly string[], mode: SimulationOptions): strin
  * Minimizes a failing history by removing the lines that are not needed to reproduce the failure. Tries to remove large
  * groups of lines first, and then smaller groups.
  */
-function shrink(lines: readonly string[], mode: SimulationOptions, rule: string): readonly string[] {
+async function shrink(lines: readonly string[], mode: SimulationOptions, rule: string): Promise<readonly string[]> {
   let short = lines;
   let left = triesMax;
   for (let size = lines.length >> 1; size >= 1; size >>= 1) {
     for (let at = 0; at < short.length && left > 0; left -= 1) {
       const fewer = short.toSpliced(at, size);
-      const other = findViolation(fewer, mode);
+      const other = await findViolation(fewer, mode);
       if (other !== undefined && getKind(other) === getKind(rule)) short = fewer;
       else at += size;
     }

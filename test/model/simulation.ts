@@ -58,28 +58,32 @@ export class ClusterSimulation {
   }
 
   /** Applies one operation if it is valid in the current state. */
-  take(line: string): void {
+  async take(line: string): Promise<void> {
     const [verb = "", name = "", option = ""] = line.split(" ");
     const random = new Random(Number(option || name) || 0);
     this.#world.now += 1;
     const own = this.#operationHandlers[verb];
-    if (own !== undefined) own(name, random);
+    if (own !== undefined) await own(name, random);
     else if (verb === "admin" || verb === "ci") this.#storage?.users.request(line);
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
+  }
+
+  stop(): void {
+    this.#storage?.stop();
   }
 
   /**
    * Suspends all job schedules, and runs the reachable nodes until nothing changes. Then checks the invariants of a
    * converged cluster.
    */
-  converge(): void {
+  async converge(): Promise<void> {
     const scheduled = [...this.#world.state.services()].filter(
       ({ runs, removedAt }) => runs && removedAt === undefined,
     );
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
-    this.#wait(Math.max(0, this.#latestTime - this.#world.now));
-    for (let round = 0; this.#work() + this.#wait(61_000) + this.#awaitUser() + this.#awaitDeadline() > 0; round += 1)
+    await this.#wait(Math.max(0, this.#latestTime - this.#world.now));
+    for (let round = 0; (await this.#runRound()) > 0; round += 1)
       assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
     this.#checkFullPlan();
@@ -91,7 +95,7 @@ export class ClusterSimulation {
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
 
-  readonly #operationHandlers: Readonly<Record<string, (name: string, random: Random) => void>> = {
+  readonly #operationHandlers: Readonly<Record<string, (name: string, random: Random) => unknown>> = {
     join: (name) => this.#join(name),
     kill: (name) => this.#kill(name),
     crash: (name) => {
@@ -115,8 +119,8 @@ export class ClusterSimulation {
       for (const worker of this.#workers.values()) if (random.chance(0.4)) worker.fault(random);
       this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
     },
-    work: () => void this.#work(),
-    wait: (ms) => void this.#wait(Number(ms)),
+    work: () => this.#work(),
+    wait: (ms) => this.#wait(Number(ms)),
     remove: (name) => this.#remove(asId(name)),
     delete: (name) => this.#storage?.deleteVolumes(asId(name)),
     "save-state": () => {
@@ -159,11 +163,11 @@ export class ClusterSimulation {
    * Restores the last backup of the cluster state on a new manager. A decision that no node has stored yet is lost in a
    * restore, so the nodes catch up first.
    */
-  #restoreState(): void {
+  async #restoreState(): Promise<void> {
     const world = this.#world;
     if (this.#backup === undefined || world.state.node(asId("m2")) !== undefined) return;
     for (const id of this.#workers.keys()) this.#revive(id);
-    this.#work();
+    await this.#work();
     if (this.#storage?.isMarked !== true) return;
     this.#backup.onRestore?.();
     world.state = restoreState(this.#backup.rows, world.state.index + 1_000_000);
@@ -181,8 +185,10 @@ export class ClusterSimulation {
     for (const id of this.#workers.keys()) this.#revive(id);
   }
 
-  #awaitUser(): number {
-    return this.#storage?.followAdvice() ?? 0;
+  /** Lets the nodes, the timers and the users act. Returns 0 if nothing has happened. */
+  async #runRound(): Promise<number> {
+    const count = (await this.#work()) + (await this.#wait(61_000)) + (this.#storage?.followAdvice() ?? 0);
+    return count + (await this.#awaitDeadline());
   }
 
   #revive(id: NodeId): void {
@@ -211,19 +217,19 @@ export class ClusterSimulation {
    * Runs a few rounds of activity. In each round, all reachable workers advance their containers and send reports. Most
    * workers also receive new assignments.
    */
-  #busy(random: Random): void {
+  async #busy(random: Random): Promise<void> {
     for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
       for (const worker of this.#reachableWorkers()) {
         if (random.chance(0.8)) this.#sync(worker);
         worker.move(random);
       }
       this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
-      this.#storage?.step(this.#reachableWorkers(), random);
+      await this.#storage?.step(this.#reachableWorkers(), random);
     }
   }
 
   /** Lets all workers catch up. Returns the number of rounds in which any worker reported. */
-  #work(): number {
+  async #work(): Promise<number> {
     for (let round = 0; round < 40; round += 1) {
       const workers = this.#reachableWorkers();
       for (const worker of workers) {
@@ -231,13 +237,13 @@ export class ClusterSimulation {
         worker.finish();
       }
       const reports = workers.map((worker) => this.#reports(worker, undefined));
-      if (this.#observe(reports) + (this.#storage?.step(workers) ?? 0) === 0) return round;
+      if (this.#observe(reports) + ((await this.#storage?.step(workers)) ?? 0) === 0) return round;
     }
     return 40;
   }
 
   /** Advances the time. Returns the number of resulting entries. */
-  #wait(ms: number): number {
+  async #wait(ms: number): Promise<number> {
     const world = this.#world;
     const until = world.now + ms;
     let entries = 0;
@@ -247,14 +253,13 @@ export class ClusterSimulation {
       if (world.turn([]).changes.length > 0) entries += 1;
     }
     world.now = until;
-    if (this.#storage?.advanceBackups() === true) entries += 1;
-    return entries;
+    return entries + ((await this.#storage?.wait(ms)) ?? 0);
   }
 
   /** Gives an operation that is waiting the time to reach its deadline. Returns 1 if there is such an operation. */
-  #awaitDeadline(): number {
+  async #awaitDeadline(): Promise<number> {
     if (this.#storage?.unfinished === undefined) return 0;
-    this.#wait(600_000);
+    await this.#wait(600_000);
     return 1;
   }
 

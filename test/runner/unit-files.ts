@@ -26,6 +26,8 @@ export function unitFiles(): Record<Project, string[]> {
 
 function getProject(file: string, source: string): Project {
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
+  // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
+  if (file === "test/model/model.test.ts") return "sync";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
   return integration.test(file) ? "integration" : "component";
 }

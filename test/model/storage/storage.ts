@@ -1,33 +1,46 @@
 import { assertPresent } from "../../../base/assert.ts";
+import { omit } from "../../../base/collections.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
-import { advanceBackups } from "../../../manager/control/backup/advance.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import { networkSpec } from "../../../manager/plan/scenario/spec.ts";
-import { createDraft } from "../../../manager/store/draft.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
 import { findMountingTasks, getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
-import type { BackupJobItem } from "../../../model/backup/job.ts";
+import type { BackupJobItem, JobPoll, JobReport, SnapshotQuery } from "../../../model/backup/job.ts";
 import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { type ReportedVolume, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import {
+  backupJobQuery,
+  backupListQuery,
+  fingerprintsQuery,
+  missingPathsQuery,
+  outsideDataQuery,
+  volumeMarkQuery,
+} from "../../../model/parse/node-queries.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
-import { getMissingMark } from "../../../model/volume/mark.ts";
+import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
+import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { Worker } from "../worker.ts";
 import { DataInvariant } from "./data-invariant.ts";
-import { MoveDriver } from "./move-driver.ts";
 import { checkOperations, checkOperationsEnded, listCompletedMoves } from "./operation-invariants.ts";
 import { checkContainerAccess, checkDataAccess, isDeployerCommand } from "./permission-invariant.ts";
+import { noReply, SimulatedLeader } from "./simulated-leader.ts";
+import { SimulatedMover } from "./simulated-mover.ts";
 import { SimulatedNode, SimulatedTarget } from "./simulated-node.ts";
 import { getStack, Users } from "./users.ts";
 
 const leaderId = asId<"node">("m1");
+/** Each step takes as long as the pause between two polls of a backup job. */
+const stepMs = 250;
+/** A move needs about twenty messages, so one step delivers several in a row. */
+const deliveriesPerStep = 4;
 
 /**
  * Gives the simulated workers disks, and runs the moves and backups that the users request. Checks the invariants about
@@ -39,7 +52,10 @@ export class Storage {
   readonly #target = new SimulatedTarget();
   readonly #disks = new Map<NodeId, SimulatedNode>();
   readonly #data = new DataInvariant(this.#disks);
-  readonly #moves: MoveDriver;
+  readonly #mover: SimulatedMover;
+  #leader: SimulatedLeader;
+  /** The workers that take part in the current step. */
+  #reachable: readonly Worker[] = [];
   /** The starting and running containers of all nodes. */
   readonly #containers = new Map<TaskId, { readonly item: TaskItem; readonly nodeId: NodeId }>();
   /** The volumes on which each service has run, and which the service has mounted ever since. */
@@ -52,7 +68,7 @@ export class Storage {
   constructor(world: TestLeader) {
     this.#world = world;
     this.users = new Users(world, this.#target);
-    this.#moves = new MoveDriver(world, this.#disks);
+    this.#mover = new SimulatedMover(world, this.#disks);
     world.now = Date.parse("2026-03-02T12:00:00Z");
     world.mustRun({
       kind: "addBackupTarget",
@@ -60,6 +76,7 @@ export class Storage {
       target: { url: "s3:s3.test/b", key: "k", credentials: {} },
     });
     world.mustRun({ kind: "createNetwork", spec: networkSpec("shared", []) });
+    this.#leader = new SimulatedLeader(world, this.#handleRequest);
   }
 
   attach(worker: Worker): void {
@@ -91,7 +108,8 @@ export class Storage {
   }
 
   changeLeader(): void {
-    this.#moves.changeLeader();
+    this.#leader.stop();
+    this.#leader = new SimulatedLeader(this.#world, this.#handleRequest);
     this.#reported.clear();
   }
 
@@ -135,6 +153,10 @@ export class Storage {
     return commands.filter((command) => this.#world.turn([command]).changes.length > 0).length;
   }
 
+  stop(): void {
+    this.#leader.stop();
+  }
+
   restartNode(id: NodeId): void {
     this.#disks.get(id)?.restart();
   }
@@ -143,26 +165,27 @@ export class Storage {
    * Lets every container write, and takes one step of each operation. With `random`, some steps are left out. Returns
    * the number of steps.
    */
-  step(reachable: readonly Worker[], random?: Random): number {
+  async step(reachable: readonly Worker[], random?: Random): Promise<number> {
+    this.#reachable = reachable;
     for (const disk of this.#disks.values())
       for (const name of [...disk.containers.values()].flat()) this.#data.write(disk, name);
-    const steps = [
-      () => this.advanceBackups(),
-      () => this.#moves.step(),
-      ...reachable.flatMap((worker) => [() => this.#reportVolumes(worker.id), () => this.#runJobs(worker)]),
-    ];
-    const count = steps.filter((step) => (random?.chance(0.8) ?? true) && step()).length;
-    this.#data.checkNothingLost();
+    const steps = reachable.flatMap((worker) => [
+      () => this.#reportVolumes(worker.id),
+      () => this.#getDisk(worker.id).cleanUp(worker.backupJobs()),
+    ]);
+    let count = steps.filter((step) => (random?.chance(0.8) ?? true) && step()).length;
+    await this.#leader.elapse(stepMs);
+    for (let round = 0; round < deliveriesPerStep; round += 1) {
+      count += await this.#leader.deliver(random);
+      this.#data.checkNothingLost();
+    }
     return count;
   }
 
-  /** Does what the leader's backup loop does after a commit. Returns true if anything changed. */
-  advanceBackups(): boolean {
-    const { state, now } = this.#world;
-    const draft = createDraft(state);
-    advanceBackups(draft, { now, mint: () => asId("trial"), leaderId });
-    if (!draft.empty) this.#world.mustRun({ kind: "advanceBackups", leaderId });
-    return !draft.empty;
+  /** Lets time pass for the controllers, while no node replies. Returns the number of their commands and requests. */
+  async wait(ms: number): Promise<number> {
+    this.#reachable = [];
+    return (await this.#leader.elapse(ms)) + (await this.#leader.deliver());
   }
 
   checkEntry(changes: readonly AppliedChange[]): void {
@@ -229,10 +252,6 @@ export class Storage {
   #reportVolumes(nodeId: NodeId): boolean {
     const { volumes: contents, containers, marks } = this.#getDisk(nodeId);
     for (const name of marks.keys()) if (!contents.has(name)) marks.delete(name);
-    for (const copy of this.#world.state.find("volume", "unmarked", "yes")) {
-      const mark = copy.nodeId === nodeId && contents.has(copy.name) ? getMissingMark(copy) : undefined;
-      if (mark !== undefined) marks.set(copy.name, mark);
-    }
     const mounted = [...containers.values()].flat();
     const volumes = [...contents].map(([name, version]): ReportedVolume => {
       const mark = marks.get(name);
@@ -250,24 +269,40 @@ export class Storage {
     return true;
   }
 
-  /** A node works on a job once it has both the assignment and a poll from the leader. */
-  #runJobs(worker: Worker): boolean {
-    const items = worker.backupJobs();
-    if (this.#getDisk(worker.id).cleanUp(items)) return true;
-    return this.#world.state.find("backupRun", "node", worker.id).some((run) => {
-      const { id, state, step, job } = run;
-      if (state !== "running" || step === "stopping") return false;
-      if (step === "list") {
-        this.#world.mustRun({ kind: "reportSnapshots", id, result: { snapshots: this.#target.snapshots } });
-        return true;
+  // The casts are safe because the leader sends the request type of each topic.
+  readonly #handleRequest = (nodeId: NodeId, topic: string, body: unknown): unknown => {
+    const worker = this.#reachable.find(({ id }) => id === nodeId);
+    if (worker === undefined) return noReply;
+    switch (topic) {
+      case moveOperationChannel:
+        return this.#mover.run(nodeId, body as MoveOperation);
+      case fingerprintsQuery.topic:
+        return this.#mover.getVersions(nodeId, (body as VolumesQuery).names).map(String);
+      case missingPathsQuery.topic:
+        return [];
+      case outsideDataQuery.topic:
+        return { hasContainer: true };
+      case volumeMarkQuery.topic: {
+        const { name, mark } = body as MarkRequest;
+        return void this.#getDisk(nodeId).marks.set(name, omit(mark, ["signature"]));
       }
-      const item = items.find((candidate) => candidate.id === job?.id);
-      if (item !== undefined) this.#runJob(worker.id, run, item);
-      return item !== undefined;
-    });
-  }
+      case backupListQuery.topic: {
+        const { tags } = body as SnapshotQuery;
+        const matches = this.#target.snapshots.filter((snapshot) => tags.every((tag) => snapshot.tags.includes(tag)));
+        return { snapshots: matches.map((snapshot) => omit(snapshot, ["data"])) };
+      }
+      case backupJobQuery.topic: {
+        // A node works on a job once it has both the assignment and a poll from the leader.
+        const item = worker.backupJobs().find(({ id }) => id === (body as JobPoll).id);
+        const run = this.#world.state.find("backupRun", "node", nodeId).find(({ job }) => job?.id === item?.id);
+        return item === undefined || run === undefined ? noReply : this.#runJob(nodeId, run, item);
+      }
+      default:
+        return noReply; // A move's progress never changes in a simulated node.
+    }
+  };
 
-  #runJob(nodeId: NodeId, run: BackupRun, item: BackupJobItem): void {
+  #runJob(nodeId: NodeId, run: BackupRun, item: BackupJobItem): JobReport {
     const disk = this.#getDisk(nodeId);
     const { job } = item;
     const installed = job.kind === "install" ? job.volumes.map(({ name }) => name) : [];
@@ -279,12 +314,10 @@ export class Storage {
       for (const name of installed) this.#data.renumber(disk, name);
       // A restore replaces the data where it is. A recovery counts only once the leader has switched to the new node.
       if (run.kind === "restore") for (const name of installed) this.#data.choose(disk, name);
-      return;
+      return { state: "running" };
     }
     for (const name of installed) this.#data.choose(disk, name);
-    // Submit the report twice, as a leader does if it cannot determine whether the first entry was committed.
-    for (let count = 0; count < 2; count += 1)
-      this.#world.mustRun({ kind: "reportBackupJob", id: run.id, jobId: item.id, report });
+    return report;
   }
 
   #canRun(disk: SimulatedNode, { job, scratchTask }: BackupJobItem): boolean {

@@ -1,0 +1,172 @@
+import { Duplex } from "node:stream";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import { createBackupController } from "../../../manager/backup/io/backup-controller.ts";
+import type { Controller, Job, LeaderPort } from "../../../manager/io/controller/controller.ts";
+import { VirtualLeader } from "../../../manager/io/controller/test/virtual-leader.ts";
+import { createMoveController } from "../../../manager/io/volume-move/move-controller.ts";
+import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import { moveOperationChannel } from "../../../model/volume/move-protocol.ts";
+import type { Random } from "../../../raft/test/random.ts";
+import { assertInvariant } from "../invariant.ts";
+
+/** Returned by a node that cannot reply yet. The request stays queued. */
+export const noReply = Symbol("no reply");
+
+/** Returns a node's reply to a query or a move operation. A SkeinError is sent to the leader. */
+export type NodeHandler = (nodeId: NodeId, topic: string, body: unknown) => unknown;
+
+interface Message extends Pick<PromiseWithResolvers<unknown>, "resolve" | "reject"> {
+  /** Undefined for a command. */
+  readonly nodeId: NodeId | undefined;
+  readonly deliver: () => unknown;
+}
+
+/**
+ * Runs the real move and backup controllers for one term. Their commands and their requests to nodes wait in a queue
+ * until the simulation delivers them, so that users and faults can act between any two of them.
+ */
+export class SimulatedLeader {
+  readonly #world: TestLeader;
+  readonly #handle: NodeHandler;
+  readonly #leader: VirtualLeader;
+  readonly #sessions = new Map<NodeId, { isOpen: boolean }>();
+  readonly #queue = new Set<Message>();
+  #loading: Promise<unknown> | undefined;
+
+  constructor(world: TestLeader, handle: NodeHandler) {
+    this.#world = world;
+    this.#handle = handle;
+    this.#leader = new VirtualLeader(world, (base) => {
+      const port: LeaderPort = {
+        ...base,
+        submit: (command, signal) => this.#enqueue(undefined, signal, () => this.#commit(command)),
+        openChannel: async (nodeId, _, signal) => this.#openChannel(nodeId, signal),
+      };
+      return [createMoveController(port), this.#trackLoading(createBackupController(port))];
+    });
+    for (const { id } of world.state.nodes()) this.#updateSession(id);
+    this.#leader.listeners.add((changes) => {
+      for (const { change } of changes) if (change.table === "node") this.#updateSession(asId(change.id));
+    });
+  }
+
+  stop(): void {
+    this.#leader.stop();
+  }
+
+  /** Fires the timers that are due after `ms`, without changing the wall clock. Returns the number of new messages. */
+  async elapse(ms: number): Promise<number> {
+    const before = new Set(this.#queue);
+    this.#world.now -= ms;
+    await this.#leader.clock.skip(ms);
+    if (this.#loading !== undefined) {
+      await this.#loading;
+      this.#loading = undefined;
+      await this.#leader.clock.skip(0);
+    }
+    const bug = this.#leader.logs.splice(0).find(({ message }) => /^failed to (plan|load|update)/.test(message));
+    assertInvariant(bug === undefined, `${bug?.message}: ${bug?.fields["error"]}`);
+    return this.#queue.difference(before).size;
+  }
+
+  /** Delivers the queued messages. With `random`, some messages stay queued. Returns the number of replies. */
+  async deliver(random?: Random): Promise<number> {
+    let count = 0;
+    for (const message of [...this.#queue]) {
+      if (!this.#queue.has(message) || random?.chance(0.2) === true) continue;
+      try {
+        const reply = message.deliver();
+        if (reply === noReply) continue;
+        message.resolve(reply ?? null);
+      } catch (error) {
+        if (!(error instanceof SkeinError)) throw error;
+        message.reject(error);
+      }
+      this.#queue.delete(message);
+      count += 1;
+    }
+    if (count > 0) await this.elapse(0);
+    return count;
+  }
+
+  #commit(command: Command): void {
+    // A move turns every exception into a failure, which would hide a bug in the runner.
+    const error = command.kind === "advanceMove" && command.step.kind === "fail" ? command.step.error : "";
+    assertInvariant(!/is not (defined|a function)|Cannot read|invalid JSON/.test(error), `a move failed: ${error}`);
+    this.#world.mustRun(command);
+    // Submit the report twice, as a leader does if it cannot determine whether the first entry was committed.
+    if (command.kind === "reportBackupJob") this.#world.mustRun(command);
+  }
+
+  /** A node has a session while its status is "ready". */
+  #updateSession(nodeId: NodeId): void {
+    const previous = this.#sessions.get(nodeId);
+    if ((this.#world.state.node(nodeId)?.status.state === "ready") === (previous !== undefined)) return;
+    if (previous !== undefined) {
+      previous.isOpen = false;
+      this.#sessions.delete(nodeId);
+      this.#leader.setSession(nodeId, undefined);
+      for (const message of this.#queue)
+        if (message.nodeId === nodeId && this.#queue.delete(message)) message.reject(createUnreachableError());
+      return;
+    }
+    const session = { isOpen: true };
+    this.#sessions.set(nodeId, session);
+    this.#leader.setSession(nodeId, {
+      supports: () => session.isOpen,
+      sendQuery: (topic, body, signal) => this.#enqueue(nodeId, signal, () => this.#handle(nodeId, topic, body)),
+    });
+  }
+
+  #openChannel(nodeId: NodeId, signal: AbortSignal): Duplex {
+    const channel = new Duplex({
+      read: () => undefined,
+      write: (line, _, done) => {
+        const run = (): unknown => this.#handle(nodeId, moveOperationChannel, JSON.parse(String(line)));
+        this.#enqueue(nodeId, signal, run).then((reply) => {
+          channel.push(JSON.stringify(reply));
+          channel.push(null);
+        }, done);
+      },
+    });
+    return channel;
+  }
+
+  async #enqueue(nodeId: NodeId | undefined, signal: AbortSignal, deliver: () => unknown): Promise<unknown> {
+    signal.throwIfAborted();
+    if (nodeId !== undefined && !this.#sessions.has(nodeId)) throw createUnreachableError();
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    const message: Message = { nodeId, deliver, resolve, reject };
+    const abort = (): void => {
+      this.#queue.delete(message);
+      reject(signal.reason);
+    };
+    this.#queue.add(message);
+    signal.addEventListener("abort", abort);
+    return await promise.finally(() => signal.removeEventListener("abort", abort));
+  }
+
+  /** Loading a module takes real time. The simulation waits for it, so that a seed always gives the same history. */
+  #trackLoading(controller: Controller): Controller {
+    const track = (job: Job): Job => {
+      const run = (signal: AbortSignal): Promise<unknown> => {
+        this.#loading = job.run(signal);
+        return this.#loading;
+      };
+      return job.key === "load" ? { ...job, run } : job;
+    };
+    return {
+      ...controller,
+      plan: (context) => {
+        const plan = controller.plan?.(context) ?? { jobs: [] };
+        return { ...plan, jobs: plan.jobs.map(track) };
+      },
+    };
+  }
+}
+
+export function createUnreachableError(): SkeinError {
+  return new SkeinError("UNAVAILABLE", { reason: "the node is not reachable" });
+}
