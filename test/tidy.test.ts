@@ -95,6 +95,14 @@ test("pure code is synchronous and does not use the clock, random numbers or I/O
   expect(wrong).toEqual([]);
 });
 
+test("controllers use no timers other than their injected clock", () => {
+  const controllers = files.filter(({ file, text }) => !isTest(file) && /\bLeaderPort\b/.test(text));
+  expect(controllers.length).toBeGreaterThan(10);
+  const timers = /\bset(Timeout|Interval|Immediate)\(|AbortSignal\.timeout|\bDate\.now|io\/(wait|with-timeout)\.ts/;
+  const wrong = controllers.filter(({ file, text }) => file !== "manager/io/leader/leader.ts" && timers.test(text));
+  expect(wrong.map(({ file }) => file)).toEqual([]);
+});
+
 test("raft-ts has no dependency on Skein", () => {
   const members = files.filter(({ file }) => file.startsWith("raft/"));
   expect(members.length).toBeGreaterThan(10);

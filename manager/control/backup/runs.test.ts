@@ -126,7 +126,7 @@ describe("backups", () => {
     expect(simulation.listJobs(asId("w2"))).toEqual([]);
   });
 
-  test("restarts the task at the downtime limit even if the backup loop does not run, and discards snapshots that finish later", () => {
+  test("restarts the task at the downtime limit even if the backup controller does not run, and discards snapshots that finish later", () => {
     const simulation = new Simulation().deploy(stopMode, "skein.backup.max-downtime=30s");
     const id = simulation.backUp();
     simulation.stepUntil(id, "store");

@@ -40,7 +40,7 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
     const schedule = advanceSchedule(draft, id, subject, context);
     if (!isSame(schedule, draft.backupSchedule(id))) draft.put("backupSchedule", schedule);
     // Ignore due times in the past, which occur only in suspended schedules. No timer is needed for them, because
-    // resuming the schedules wakes the backup loop.
+    // resuming the schedules wakes the backup controller.
     for (const { at } of Object.values(schedule.due)) if (at > context.now) wakeAt = Math.min(wakeAt, at);
   }
   return wakeAt;

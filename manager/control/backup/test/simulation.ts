@@ -126,7 +126,7 @@ export class Simulation {
     }
   }
 
-  /** Advances the clock by `ms`. The planner and the backup loop run at each of their requested wake-up times. */
+  /** Advances the clock by `ms`. The planner and the backup controller run at each of their requested wake-up times. */
   wait(ms: number): this {
     const end = this.leader.now + ms;
     do {
