@@ -11,6 +11,7 @@ import { createEngine } from "../../api/engine/engine.ts";
 import { asString, getField } from "../../api/json.ts";
 import { Autoscaler } from "../../plan/reconcile/autoscale.ts";
 import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
+import { runWithTimeout } from "../controller/controller.ts";
 
 /** The CPU time of a container, as its engine reports it. */
 export interface Usage {
@@ -69,7 +70,11 @@ class AutoscaleJob implements Job {
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
     const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
     const sampledTasks = running.slice(0, maxSampleSize);
-    const usageResults = await Promise.allSettled(sampledTasks.map((task) => this.#usageOf(task, signal)));
+    const usageResults = await Promise.allSettled(
+      sampledTasks.map((task) =>
+        runWithTimeout(this.#port.clock, periodMs, signal, (timeout) => this.#usageOf(task, timeout)),
+      ),
+    );
     const cores: number[] = [];
     for (const [at, usage] of usageResults.entries()) {
       const task = sampledTasks[at];
@@ -114,11 +119,7 @@ function isRunning({ desiredState, status, canary }: Task): boolean {
 export function createUsageReader(engineOf: (node: NodeId) => Duplex): UsageReader {
   return async ({ nodeId = asId(""), status }, signal) => {
     const engine = createEngine(() => engineOf(nodeId));
-    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
-    const { value } = await engine.get(
-      `/containers/${status.containerId}/stats?stream=false&one-shot=true`,
-      timeoutSignal,
-    );
+    const { value } = await engine.get(`/containers/${status.containerId}/stats?stream=false&one-shot=true`, signal);
     const at = Date.parse(asString(getField(value, "read")));
     const cpuNanos = getField(getField(getField(value, "cpu_stats"), "cpu_usage"), "total_usage");
     if (typeof cpuNanos === "number" && cpuNanos > 0 && !Number.isNaN(at)) return { at, cpuNanos };
