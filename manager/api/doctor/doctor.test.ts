@@ -1,11 +1,7 @@
-import { resticCheckQuery } from "../../../model/parse/node-queries.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
-import {
-  type DoctorReport,
-  type DoctorStep,
-  type ProbeResult,
-} from "../../../model/network/doctor.ts";
+import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
+import { resticCheckQuery } from "../../../model/parse/node-queries.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
