@@ -68,7 +68,7 @@ export class SimulatedLeader {
     }
     const bug = this.#leader.logs.splice(0).find(({ message }) => /^failed to (plan|load|update)/.test(message));
     assertInvariant(bug === undefined, `${bug?.message}: ${bug?.fields["error"]}`);
-    return this.#queue.difference(before).size;
+    return [...this.#queue].filter((message) => !before.has(message)).length;
   }
 
   /** Delivers the queued messages. With `random`, some messages stay queued. Returns the number of replies. */
