@@ -14,7 +14,7 @@ import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
 import { runWithTimeout } from "../controller/controller.ts";
 
 /** The CPU time of a container, as its engine reports it. */
-export interface Usage {
+interface Usage {
   /** CPU time since the container started, in nanoseconds. */
   readonly cpuNanos: number;
   readonly at: Instant;
