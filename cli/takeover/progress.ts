@@ -108,7 +108,7 @@ function isPending({ DesiredState, Status }: Task): boolean {
   return ["ready", "running"].includes(DesiredState) && ["new", "pending"].includes(Status.State);
 }
 
-function isUnschedulable(task: Task): boolean {
+export function isUnschedulable(task: Task): boolean {
   return isPending(task) && Boolean(task.Status.Err);
 }
 

@@ -225,6 +225,17 @@ describe("takeover back", () => {
     await expectSuccess(world, "start");
   });
 
+  it("leaves a task that fits on no node in Swarm's queue, so that it starts on a new node", async () => {
+    const world = await createTakenOverWorld();
+    world.setPower("w2", "down");
+    world.removeFromSwarm("w2");
+    await world.run("back");
+    world.wait(3);
+    world.clusters.Swarm.addNode("w3", "w3", "active");
+    world.wait(3);
+    expect(world.listContainers()).toContain("Swarm worker w3");
+  });
+
   it("can be followed by start while Skein still lists a removed node", async () => {
     const world = await createTakenOverWorld();
     world.setPower("w2", "down");

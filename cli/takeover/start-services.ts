@@ -12,9 +12,17 @@ import {
   getPriority,
   hasExhaustedSlot,
   isBeingScheduled,
+  isUnschedulable,
   type StartingService,
 } from "./progress.ts";
-import { applyScalingStep, dropLostSlots, isTiedToData, removeScalingStep } from "./scaling.ts";
+import {
+  applyScalingStep,
+  dropLostSlots,
+  getAppliedStep,
+  isScaledByUser,
+  isTiedToData,
+  removeScalingStep,
+} from "./scaling.ts";
 import { hasRestartLimit, isJob, isRunning, type ServiceRecord, translateSpec } from "./specs.ts";
 import {
   getApi,
@@ -160,6 +168,7 @@ async function restartIfExhausted(
 
 /** Removes what the scaling steps have added. Neither orchestrator restarts a task when a constraint is removed. */
 export async function removeTemporarySettings(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
+  if (orchestrator === "Swarm") await removePendingTasks(takeover);
   const records = new Map(listRecords(takeover, orchestrator).map((record) => [record.spec.Name, record]));
   await updateServices(getApi(takeover, orchestrator), (spec) => {
     const record = records.get(spec.Name);
@@ -167,6 +176,33 @@ export async function removeTemporarySettings(takeover: Takeover, orchestrator: 
       ? removeScalingStep(spec, record)
       : undefined;
   });
+}
+
+/**
+ * Scales away the tasks that fit on no node, so that the final spec creates them again. Swarm stops scheduling a
+ * pending task when its service is updated, even if the update does not replace the task.
+ */
+async function removePendingTasks(takeover: Takeover): Promise<void> {
+  const { services, nodeIds } = await readServices(takeover, "Swarm");
+  for (const { record, service, tasks } of services) {
+    const applied = getAppliedStep(service.Spec, record.spec);
+    if (applied === undefined || isScaledByUser(service.Spec, applied) || isTiedToData(record)) continue;
+    const replicas = applied.replicas - countSlots(tasks.filter(isUnschedulable));
+    if (replicas < 0 || replicas === applied.replicas) continue;
+    const spec = applyScalingStep(
+      removeScalingStep(service.Spec, record),
+      { replicas },
+      { nodeIds, takesPorts: false },
+    );
+    if (!(await writeSpec(takeover.swarm, service, spec))) continue;
+    await waitFor(takeover.session, `${spec.Name} to scale down`, takeover.timeoutMs, async () => {
+      const all = await takeover.swarm.get<readonly Task[]>("/tasks");
+      const wanted = all.filter(
+        ({ ServiceID, DesiredState }) => ServiceID === service.ID && DesiredState === "running",
+      );
+      return countSlots(wanted) > replicas ? "Swarm has not removed the pending tasks yet" : undefined;
+    });
+  }
 }
 
 /** Reads the cluster again, and prints the result with a warning for everything that does not run. */

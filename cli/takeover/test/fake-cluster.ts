@@ -131,7 +131,10 @@ export class FakeCluster {
       const isPending = last?.Status.State === "pending";
       const isMisplaced = last !== undefined && !isPending && (node === undefined || !isAllowed(Spec, node));
       const hasFailed = last?.Status.State === "failed";
-      if (last !== undefined && isPending) Object.assign(last, { Spec });
+      const [oldRules, newRules] = [last?.Spec, Spec].map(
+        (spec) => `${spec?.TaskTemplate.Placement?.Constraints ?? []}`,
+      );
+      if (isPending && (oldRules !== newRules || !last.Status.Err)) Object.assign(last, { Spec });
       if (last !== undefined && !isOutdated && !isMisplaced && !hasFailed) continue;
       if (last !== undefined) last.DesiredState = "shutdown";
       if (node !== undefined && last?.Status.State === "running") continue;
@@ -155,6 +158,8 @@ export class FakeCluster {
 
   #schedule(task: FakeTask): void {
     if (task.DesiredState !== "running") return;
+    // Swarm drops a task from its queue if the task fits on no node and belongs to an older revision of its service.
+    if (task.Status.Err && !this.services.some(({ Spec }) => Spec === task.Spec)) return;
     const listTasks = ({ ID }: FakeNode) =>
       this.tasks.filter(
         ({ NodeID, DesiredState, Status }) => NodeID === ID && DesiredState === "running" && Status.State !== "pending",

@@ -72,11 +72,9 @@ function createStacks(firstNodeId: string): Readonly<Record<string, object>> {
 
 /** A Docker Swarm on hosts with sshd and systemd. */
 export class SwarmLab extends SshLab {
-  #package = "";
-
   /** Boots the hosts, and creates a Swarm without services. */
   async startSwarm(heartbeatPeriod: string): Promise<void> {
-    this.#package = `${repositoryRoot}/${await debianPackage()}`;
+    await debianPackage();
     // Disable the indexing of manual pages and package lists, which would take most of the installation time.
     await this.start(() => "rm -rf /var/lib/man-db/auto-update /var/lib/apt/lists/*");
     await this.loadImages(/busybox|redis/);
@@ -143,7 +141,7 @@ export class SwarmLab extends SshLab {
     line: string,
     onLine: (text: string, kill: (signal: NodeJS.Signals) => void) => void = () => undefined,
   ): Promise<{ readonly code: number | null; readonly output: string }> {
-    const child = this.spawn(`SKEIN_PACKAGE=${this.#package} exec skein takeover ${line}`);
+    const child = this.spawn(`SKEIN_PACKAGE=${repositoryRoot}/${await debianPackage()} exec skein takeover ${line}`);
     child.stdin.end();
     let output = "";
     for (const input of [child.stdout, child.stderr]) {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { until } from "../../../deploy/tools/until.ts";
 import { client, createService, SwarmLab } from "./swarm-lab.ts";
 
@@ -47,6 +47,9 @@ function createStack(nodeCpus: number): object {
   };
 }
 
+// On a busy machine, a test with several interruptions exceeds the default timeout.
+vi.setConfig({ testTimeout: 1_800_000 });
+
 beforeAll(async () => {
   await lab.startSwarm("5s");
   const stack = createStack(Number(await lab.sh("m1", "docker info --format '{{.NCPU}}'")));
@@ -80,7 +83,10 @@ async function expectRunning(command: Command, hosts = lab.hosts): Promise<void>
   const expected = (hosts.includes("w2") ? services : services.slice(0, -1)).map(
     (name) => `${orchestrators[command]} ${name}`,
   );
-  await expect.poll(() => listContainers(hosts), { timeout: 120_000, interval: 1_000 }).toEqual(expected);
+  await vi.waitFor(async () => expect(await listContainers(hosts)).toEqual(expected), {
+    timeout: 120_000,
+    interval: 1_000,
+  });
   const readAcknowledged = async () =>
     (await lab.try("m1", "cat /var/lib/docker/volumes/app_log/_data/acknowledged")).stdout.trim().split("\n");
   const before = (await readAcknowledged()).length;
@@ -217,14 +223,23 @@ describe("after a takeover", () => {
   it("returns to Swarm without the state file, and recreates a service that was removed from Swarm", async () => {
     await moveTo("start");
     await lab.sh("m1", "rm /var/lib/skein-takeover/state.json && docker service rm app_big");
-    expect(await moveTo("back")).toContain("Restarting service app_api");
+    expect(await moveTo("back")).toContain("Recreated service app_big");
   });
-});
 
-describe("Ctrl-C", () => {
-  it.each(cases)("$command, step $step", async ({ command, source, title }) => {
-    await moveTo(source);
-    await interruptWithCtrlC(command, [title]);
+  it.each(cases.slice(0, 2))("$command restarts a service that has reached its restart limit", async (test) => {
+    await moveTo(test.source);
+    // On a slow machine, `api` may start after `db`, so kill its containers until the command reacts.
+    const killApi = "docker ps --quiet --filter name=app_api | xargs -r docker kill";
+    const actions: Promise<unknown>[] = [];
+    await lab.sh("m1", "rm -f /root/restarted");
+    const { code, output } = await run(`${test.command} bob@m1`, (text) => {
+      if (isStep(text, "Checking that"))
+        actions.push(lab.try("m1", `until [ -e /root/restarted ]; do ${killApi}; sleep 0.5; done`));
+      if (text.includes("Restarting service app_api")) actions.push(lab.sh("m1", "touch /root/restarted"));
+    });
+    await Promise.all([...actions, lab.sh("m1", "touch /root/restarted")]);
+    expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining("Restarting service app_api") });
+    await expectRunning(test.command);
   });
 });
 
@@ -237,5 +252,12 @@ describe("node loss", () => {
   it("start, steps 1 to 4", async () => {
     await moveTo("back");
     await interruptWithNodeLoss("start", preparation, "w1");
+  });
+});
+
+describe("Ctrl-C", () => {
+  it.each(cases)("$command, step $step", async ({ command, source, title }) => {
+    await moveTo(source);
+    await interruptWithCtrlC(command, [title]);
   });
 });
