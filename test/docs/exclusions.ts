@@ -12,7 +12,7 @@ export interface Exclusion {
 /** Exclusions for whole code blocks. To exclude command output or a diagram, tag its block as `text` instead of adding an entry here. */
 export const excludedBlocks: readonly Exclusion[] = [
   { matches: /[│┌└►]/, reason: "a diagram or pseudocode" },
-  { matches: /^(error: |warning: |path MTU to node )/, reason: "command output" },
+  { matches: /^(error: |warning: )/, reason: "command output" },
   {
     matches: /^net\.ipv4\.neigh\./,
     reason: "these sysctls are global, so setting them would affect the test machine",

@@ -66,7 +66,7 @@ test("every documentation path in a source file points to an existing page and h
   ).toEqual([]);
 });
 
-test("the README links to every page of the manual", () => {
-  const linked = new Set(listLinkTargets("README.md"));
+test("the index links to every page of the manual", () => {
+  const linked = new Set(["docs/README.md", ...listLinkTargets("docs/README.md")]);
   expect(pages.filter((page) => /^docs\/(?!adr\/)/.test(page) && !linked.has(page))).toEqual([]);
 });
