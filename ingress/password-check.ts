@@ -65,9 +65,14 @@ local function read_socket_path(link)
   return path
 end
 
-local function query(path, credentials)
+local function now_ms()
+  local now = core.now()
+  return now.sec * 1000 + now.usec // 1000
+end
+
+local function query(path, credentials, deadline)
   local socket = core.tcp()
-  socket:settimeout(10)
+  socket:settimeout(math.max(deadline - now_ms(), 100) / 1000)
   local line = socket:connect("unix@" .. path)
     and socket:send("GET / HTTP/1.0\r\nAuthorization: " .. credentials .. "\r\n\r\n")
     and socket:receive("*l")
@@ -79,20 +84,20 @@ local function check(txn, link)
   local credentials = txn.sf:req_fhdr("authorization")
   if #credentials > 2048 or not credentials:match("^%a+ +[%w+/=]+$") then return "wrong" end
   local digest = txn.c:sha2(credentials)
-  local deadline, delay = core.now().sec + 10, 20
+  local deadline, delay = now_ms() + 10000, 20
   repeat
     local path = read_socket_path(link)
     if path and accepted[path .. digest] then return "correct" end
-    local status = path and query(path, credentials)
+    local status = path and query(path, credentials, deadline)
     if status == "401" then return "wrong" end
     if status == "204" then
       if accepted_count >= 10000 then accepted, accepted_count = {}, 0 end
       accepted[path .. digest], accepted_count = true, accepted_count + 1
       return "correct"
     end
-    core.msleep(delay)
+    core.msleep(math.max(1, math.min(delay, deadline - now_ms())))
     delay = math.min(2 * delay, 2000)
-  until core.now().sec > deadline
+  until now_ms() >= deadline
 end
 
 core.register_action("check_password", { "http-req" }, function(txn, link)
@@ -102,4 +107,4 @@ end, 1)
 `;
 
 /** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
-export const passwordScriptFile = "check-password-1.lua";
+export const passwordScriptFile = "check-password-2.lua";
