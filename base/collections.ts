@@ -26,3 +26,17 @@ export function omit<Value extends object, Key extends keyof Value>(
   // The cast is safe because `keptEntries` holds every field of Value except the omitted keys.
   return Object.fromEntries(keptEntries) as Omit<Value, Key>;
 }
+
+/** Returns the first item of each owner, then the second item of each owner, and so on. */
+export function takeTurns<Item>(items: readonly Item[], getOwner: (item: Item) => string): Item[] {
+  const counts = new Map<string, number>();
+  const turns: Item[][] = [];
+  for (const item of items) {
+    const owner = getOwner(item);
+    const turn = counts.get(owner) ?? 0;
+    counts.set(owner, turn + 1);
+    turns[turn] ??= [];
+    turns[turn].push(item);
+  }
+  return turns.flat();
+}

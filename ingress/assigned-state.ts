@@ -32,7 +32,7 @@ export function buildProxyState(
     for (const { host, fileId } of service.certificates) {
       const pem = read(fileId);
       if (pem === undefined) lacksCertificate = true;
-      else if (!certificates.has(host)) certificates.set(host, { host, pem });
+      else if (!certificates.has(host)) certificates.set(host, { host, pem, owner: service.serviceId });
     }
     for (const route of service.routes) {
       const id = getRouteId(service.serviceId, route);

@@ -62,4 +62,6 @@ export interface ProxyCertificate {
   readonly host: string;
   /** The certificate chain and the private key, in PEM format. */
   readonly pem: string;
+  /** The ID of the service that uses the certificate. Services take turns when many certificates have to be loaded. */
+  readonly owner?: string;
 }

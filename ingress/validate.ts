@@ -44,7 +44,7 @@ export function validateState(state: ProxyState): {
         acceptOrRecordRejection("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
       ),
       certificates: state.certificates
-        .map(({ host, pem }) => ({ host, pem: normalizedPems.get(pem) ?? "" }))
+        .map((certificate) => ({ ...certificate, pem: normalizedPems.get(certificate.pem) ?? "" }))
         .filter((certificate) =>
           acceptOrRecordRejection("certificate", certificate.host, findCertificateError(certificate)),
         ),

@@ -8,6 +8,7 @@ import { createRedrawer } from "../terminal.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Convergence, computeConvergence, type WaitTarget } from "./convergence.ts";
 import { reportKeptImages } from "./kept-images.ts";
+import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
 import { printReleaseLog } from "./release-log.ts";
 
@@ -169,11 +170,13 @@ function createPoller(
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !nodesById.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);
     }
+    const loadingIds = await listServicesLoadingUsers(api, services, pollSignal);
     return targets.map((target) => {
       const service = services.find(({ ID }) => ID === target.id);
       if (service === undefined) throw new CliError(`service ${target.id} was removed before it converged`);
       const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
-      return computeConvergence({ target, service, tasks: serviceTasks, nodes: [...nodesById.values()] });
+      const view = computeConvergence({ target, service, tasks: serviceTasks, nodes: [...nodesById.values()] });
+      return loadingIds.includes(target.id) ? withLoadingUsers(view) : view;
     });
   };
   return () =>

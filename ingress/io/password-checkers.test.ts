@@ -55,6 +55,7 @@ test("starts, reloads and checks other passwords while a large password file is 
   expect(harness.getWorkerPid()).not.toBe(worker);
   expect(await logIn(harness, "shop.test", "a:b")).toBe(200);
   expect(listCheckerPids(harness)).toContain(checker);
+  expect(harness.proxy.listLoadingRoutes()).toEqual(["staff.test"]);
   await harness.proxy.remove();
   await expect.poll(() => existsSync(`/proc/${checker}`)).toBe(false);
 });

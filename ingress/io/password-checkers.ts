@@ -81,6 +81,13 @@ export class PasswordCheckers {
     );
   }
 
+  /** Returns the routes whose checker has neither loaded its users nor failed. */
+  listLoadingRoutes(): readonly string[] {
+    return [...this.#checkersByRoute]
+      .filter(([, checker]) => !this.#failures.has(checker) && !existsSync(this.#getSocket(checker)))
+      .map(([routeId]) => routeId);
+  }
+
   #needsStart(checker: string): boolean {
     return this.#findProcess(checker) === undefined && performance.now() >= (this.#failures.get(checker)?.retryAt ?? 0);
   }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { takeTurns } from "../../base/collections.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type {
   AccessLogEntry,
@@ -48,6 +49,12 @@ export interface ProxyOptions
 
 type RouteOrCertificate = ProxyRoute | ProxyCertificate;
 
+/**
+ * The number of certificates that an update loads before it changes the routes. Each certificate takes several runtime
+ * commands, so all further certificates are loaded afterwards, and only while no newer state is waiting.
+ */
+export const certificateBatchSize = 16;
+
 /** The HAProxy instance of one node. Calls of `apply` and `remove` must not overlap. */
 export class IngressProxy {
   readonly #options: ProxyOptions;
@@ -86,14 +93,17 @@ export class IngressProxy {
    * Configures HAProxy to serve the desired state, and starts it if necessary. Stops HAProxy if there are no routes.
    * Returns the routes and certificates that were rejected. Throws if HAProxy cannot run at all, for example because
    * its port is in use.
+   *
+   * `isSuperseded` returns true if the caller will apply a newer state next. That call then loads the remaining
+   * certificates, so that one service's many certificates do not delay the changes of other services.
    */
-  async apply(desired: ProxyState): Promise<readonly Rejection[]> {
+  async apply(desired: ProxyState, isSuperseded: () => boolean = () => false): Promise<readonly Rejection[]> {
     if (desired.routes.length === 0) {
       await this.remove();
       return [];
     }
     const { state, rejections } = validateState(desired);
-    if (!(await this.#tryRuntimeUpdate(this.#withoutRejectedItems(state)))) await this.#reload(state);
+    if (!(await this.#tryRuntimeUpdate(this.#withoutRejectedItems(state), isSuperseded))) await this.#reload(state);
     const listRejections = (kind: Rejection["kind"], id: string, item: RouteOrCertificate): readonly Rejection[] => {
       const reason = this.#findRejectionReason(item);
       return reason === undefined ? [] : [{ kind, id, reason: `HAProxy rejected the ${kind}: ${reason}` }];
@@ -112,6 +122,11 @@ export class IngressProxy {
    */
   async isHealthy(): Promise<boolean> {
     return this.#passwordCheckers.isHealthy() && (await this.#isWorkerCurrent());
+  }
+
+  /** Returns the IDs of the routes whose users are still being loaded, so that their new passwords do not work yet. */
+  listLoadingRoutes(): readonly string[] {
+    return this.#passwordCheckers.listLoadingRoutes();
   }
 
   async #isWorkerCurrent(): Promise<boolean> {
@@ -226,7 +241,7 @@ export class IngressProxy {
   }
 
   /** Tries to apply the state through the runtime API. Returns false if the change requires a reload. */
-  async #tryRuntimeUpdate(state: ProxyState): Promise<boolean> {
+  async #tryRuntimeUpdate(state: ProxyState, isSuperseded: () => boolean): Promise<boolean> {
     const applied = this.#appliedSnapshot;
     if (applied === undefined || !(await this.#isWorkerCurrent())) return false;
     const socket = this.#process.runtimeSocket;
@@ -239,11 +254,9 @@ export class IngressProxy {
       this.#files.saveApplied(undefined);
       this.#files.write(snapshot, state.certificates);
       this.#files.removeUnused();
-      for (const certificate of state.certificates) {
-        const previous = applied.certificates[certificate.host];
-        if (previous !== snapshot.certificates[certificate.host])
-          await this.#putCertificate(certificate, previous === undefined);
-      }
+      const loaded = new Map(Object.entries(applied.certificates));
+      const steps = this.#listCertificateSteps(state.certificates, snapshot.certificates, loaded);
+      for (const put of steps.puts.slice(0, certificateBatchSize)) await put();
       const mapCommands = diffRouteMaps(
         `${this.#files.configDirectory}/${routeMapFile}`,
         applied.routeMap,
@@ -251,15 +264,37 @@ export class IngressProxy {
       );
       const allowCommands = diffAllowLists(this.#files.configDirectory, applied.layout, change.layout);
       await runCommands(socket, [...allowCommands, ...change.enable, ...mapCommands, ...change.disable]);
-      for (const host of Object.keys(applied.certificates)) {
-        if (!Object.hasOwn(snapshot.certificates, host)) await this.#deleteCertificate(host);
+      for (const remove of steps.deletions.slice(0, certificateBatchSize)) await remove();
+      for (const step of [steps.puts, steps.deletions].flatMap((list) => list.slice(certificateBatchSize))) {
+        if (isSuperseded()) break;
+        await step();
       }
-      this.#setApplied({ ...snapshot, workerPid: applied.workerPid });
+      this.#setApplied({ ...snapshot, certificates: Object.fromEntries(loaded), workerPid: applied.workerPid });
       return true;
     } catch (error) {
       this.#options.log(`failed to update HAProxy at runtime, reloading it instead: ${getErrorMessage(error)}`);
       return false;
     }
+  }
+
+  /** Lists the steps that turn the `loaded` digests into the `desired` digests. Each step updates `loaded`. */
+  #listCertificateSteps(
+    certificates: readonly ProxyCertificate[],
+    desired: Snapshot["certificates"],
+    loaded: Map<string, string>,
+  ): Readonly<Record<"puts" | "deletions", readonly (() => Promise<void>)[]>> {
+    const changed = certificates.filter(({ host }) => loaded.get(host) !== desired[host]);
+    const unusedHosts = [...loaded.keys()].filter((host) => !Object.hasOwn(desired, host));
+    return {
+      puts: takeTurns(changed, ({ owner = "" }) => owner).map((certificate) => async () => {
+        await this.#putCertificate(certificate, !loaded.has(certificate.host));
+        loaded.set(certificate.host, hash("sha256", certificate.pem));
+      }),
+      deletions: unusedHosts.map((host) => async () => {
+        await this.#deleteCertificate(host);
+        loaded.delete(host);
+      }),
+    };
   }
 
   async #putCertificate({ host, pem }: ProxyCertificate, isNew: boolean): Promise<void> {

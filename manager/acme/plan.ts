@@ -1,5 +1,5 @@
 import { never } from "../../base/clock.ts";
-import { addToCount } from "../../base/collections.ts";
+import { addToCount, takeTurns } from "../../base/collections.ts";
 import type { CertificateFailure } from "../../model/http/certificate.ts";
 import type { Ingress } from "../../model/http/ingress.ts";
 import type { RequiredCertificate } from "../../model/http/required-certificates.ts";
@@ -232,18 +232,4 @@ class Planner {
 
 function isBackground({ kind, row }: Job): boolean {
   return kind !== "order" || row.backoff !== undefined;
-}
-
-/** Returns the first item of each owner, then the second item of each owner, and so on. */
-function takeTurns<Item>(items: readonly Item[], getOwner: (item: Item) => string): Item[] {
-  const counts = new Map<string, number>();
-  const turns: Item[][] = [];
-  for (const item of items) {
-    const owner = getOwner(item);
-    const turn = counts.get(owner) ?? 0;
-    counts.set(owner, turn + 1);
-    turns[turn] ??= [];
-    turns[turn].push(item);
-  }
-  return turns.flat();
 }

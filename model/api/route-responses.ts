@@ -21,6 +21,8 @@ export interface RouteSummary {
   readonly DesiredBackends: number;
   readonly Certificates: readonly RouteCertificate[];
   readonly Status: RouteStatus;
+  /** Set while a proxy loads the basic authentication secret. The users of a previous secret stay valid until then. */
+  readonly IsLoadingUsers?: boolean;
   /** Certificate and proxy errors that affect the route. Each message includes the cause. */
   readonly Problems: readonly string[];
 }

@@ -47,6 +47,8 @@ export interface ProxyHealth {
   /** Set if the proxy is not running, for example because HAProxy is not installed or port 80 is in use. */
   readonly error?: string;
   readonly rejections?: readonly Rejection[];
+  /** The IDs of the routes whose basic authentication secret is still being loaded. */
+  readonly loadingRoutes?: readonly string[];
 }
 
 /** A route or certificate that the proxy has rejected. Other routes and certificates are unaffected. */

@@ -188,7 +188,12 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     followsRoot: flag,
     holdsUpdates: flag,
     hasImageStore: flag,
-    proxy: keepZero(objectSchema<ProxyHealth>({ error: freeText, rejections: list(rejection) }, { defaults: {} })),
+    proxy: keepZero(
+      objectSchema<ProxyHealth>(
+        { error: freeText, rejections: list(rejection), loadingRoutes: list(text) },
+        { defaults: {} },
+      ),
+    ),
   },
   {
     defaults: {

@@ -24,6 +24,13 @@ export class ProxyReports {
     this.#rejections = Map.groupBy(rejections, ({ kind, id }) => `${kind}/${id}`);
   }
 
+  /** Whether a proxy is still loading the route's users. */
+  isLoadingUsers(serviceId: string, route: HttpRoute): boolean {
+    if (route.authSecretName === undefined) return false;
+    const id = getRouteId(serviceId, route);
+    return this.nodes.some((node) => node.description?.proxy?.loadingRoutes?.includes(id) === true);
+  }
+
   /** Returns the errors from nodes whose proxy rejected this route or a certificate for one of its hosts. */
   listRejections(serviceId: string, route: HttpRoute): readonly NodeRejection[] {
     if (this.#rejections.size === 0) return [];

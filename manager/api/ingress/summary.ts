@@ -43,6 +43,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
       const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
       const rejectingNodes = reports.listRejections(service.id, route).map(({ node }) => node);
       const isServed = new Set([...reports.failedNodes, ...rejectingNodes]).size < reports.nodes.length;
+      const isLoadingUsers = reports.isLoadingUsers(service.id, route);
       return {
         ID: getRouteId(service.id, route),
         Name: route.name,
@@ -58,13 +59,19 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
         Certificates: certificates.map(convertCertificate),
         Status: getStatus(route, {
           hasFailed: !isServed || certificateProblems.some(({ level }) => level === "error"),
-          isPending: certificates.some(({ validity }) => validity === undefined),
+          isPending: isLoadingUsers || certificates.some(({ validity }) => validity === undefined),
           hasBackends: ready > 0,
           hasProblems:
             problems.length > 0 ||
             portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
+        ...(isLoadingUsers && { IsLoadingUsers: true }),
         Problems: [
+          ...(isLoadingUsers
+            ? [
+                `The users in secret ${route.authSecretName} cannot log in yet: the proxy is loading the secret, which takes one password hash per user`,
+              ]
+            : []),
           ...portProblems.map(
             (closed) => `A task of ${service.spec.Name} is not ready: ${describeClosedPorts(closed)}`,
           ),

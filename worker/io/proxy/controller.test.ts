@@ -32,12 +32,15 @@ function createController({ isRunning = false } = {}) {
     isRunning,
     failure: "",
     busy: new Set<string>(),
+    loadingRoutes: [] as string[],
+    onApply: (_isSuperseded?: () => boolean): void => undefined,
     aborts: [] as string[],
     applied: [] as ProxyState[],
     health: [] as ProxyHealth[],
   };
   const driver: ProxyDriver = {
-    async apply(state) {
+    async apply(state, isSuperseded) {
+      fake.onApply(isSuperseded);
       if (fake.failure !== "") throw new Error(fake.failure);
       fake.applied.push(state);
       fake.isRunning = true;
@@ -51,6 +54,7 @@ function createController({ isRunning = false } = {}) {
     getTaskTraffic: async () => [],
     isHealthy: async () => fake.isRunning,
     listBusyAddresses: async () => fake.busy,
+    listLoadingRoutes: () => fake.loadingRoutes,
     getStatistics: async () => new Map(),
     getAccessLog: async () =>
       ["web/", "web/", "web/api", "web2/"].map((routeId, time) => ({
@@ -209,4 +213,30 @@ test("responds to requests for the ACME thumbprint and the access log", async ()
     [{ time: 2 }],
     [],
   ]);
+});
+
+test("interrupts an update when newer assignments arrive, and then applies them", async () => {
+  const { controller, fake } = createController();
+  const results: unknown[] = [];
+  fake.onApply = (isSuperseded) => {
+    results.push(isSuperseded?.());
+    if (fake.applied.length > 0) return;
+    controller.update(assign(createRoutes(["10.0.0.2"])));
+    results.push(isSuperseded?.());
+  };
+  controller.update(assign(createRoutes(["10.0.0.1"])));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(results).toEqual([false, true, false]);
+});
+
+test("reports a route until its users are loaded", async () => {
+  const { controller, fake } = createController();
+  fake.loadingRoutes = ["web/"];
+  controller.update(assign(createRoutes(["10.0.0.1"])));
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(fake.health).toEqual([{ loadingRoutes: ["web/"] }]);
+  fake.loadingRoutes = [];
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(fake.health).toEqual([{ loadingRoutes: ["web/"] }, {}]);
+  expect(fake.applied).toHaveLength(1);
 });

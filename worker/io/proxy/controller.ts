@@ -34,6 +34,7 @@ export type ProxyDriver = Pick<
   | "getTaskTraffic"
   | "isHealthy"
   | "listBusyAddresses"
+  | "listLoadingRoutes"
   | "getStatistics"
   | "getAccessLog"
   | "remove"
@@ -56,11 +57,12 @@ export interface ProxyControllerOptions {
 /** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
 const checkIntervalMs = 2_000;
 /**
- * Limits on the proxy rejections that are listed in the node description. The limits keep the description well below
+ * Limits on the rejections and routes that are listed in the node description. The limits keep the description well below
  * the maximum size that the leader accepts.
  */
 const maxRejections = 32;
 const maxReasonLength = 300;
+const maxLoadingRoutes = 100;
 
 /** Keeps the node's ingress proxy in sync with the assignments. Proxy failures are reported, but never affect tasks. */
 export class ProxyController {
@@ -181,13 +183,21 @@ export class ProxyController {
 
   async #serve(assignments: Assignments, mustApply: boolean): Promise<void> {
     const driver = await this.#load();
-    if (!mustApply && (await driver.isHealthy())) return;
+    if (!mustApply && (await driver.isHealthy())) return this.#reportRoutes(driver, this.#health.rejections ?? []);
     if (!mustApply && this.#lastAttemptedAssignments !== undefined)
       this.#options.log("warn", "HAProxy has exited or was updated; restarting it");
     const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses);
-    const all = [...rejections, ...(await driver.apply(state))];
+    const all = [...rejections, ...(await driver.apply(state, () => this.#isOutdated))];
     this.#acmeThumbprint = state.acmeThumbprint;
-    this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, maxRejections).map(truncateReason) });
+    this.#reportRoutes(driver, all.slice(0, maxRejections).map(truncateReason));
+  }
+
+  #reportRoutes(driver: ProxyDriver, rejections: readonly Rejection[]): void {
+    const loadingRoutes = driver.listLoadingRoutes().slice(0, maxLoadingRoutes);
+    this.#setHealth({
+      ...(rejections.length > 0 && { rejections }),
+      ...(loadingRoutes.length > 0 && { loadingRoutes }),
+    });
   }
 
   /**

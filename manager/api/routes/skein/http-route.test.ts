@@ -186,6 +186,20 @@ describe("proxy problems", () => {
     ]);
   });
 
+  test("reports a route as pending while any proxy loads its users", async () => {
+    putService("shop", { "skein.http.tls": "off", "skein.http.auth": "secret:users" });
+    putNode("n2", { loadingRoutes: ["shop/"] });
+    expect(await getShopRoutes()).toMatchObject([
+      {
+        Status: "pending",
+        IsLoadingUsers: true,
+        Problems: [expect.stringContaining("secret users cannot log in yet")],
+      },
+    ]);
+    putNode("n2", { loadingRoutes: ["bank/"] });
+    expect(await getShopRoutes()).toMatchObject([{ Status: "ready", Problems: [] }]);
+  });
+
   test("hides proxy errors about other stacks' routes", () => {
     putNode("n1", { rejections: [{ kind: "certificate", id: "bank.test", reason: "bad key" }] });
     expect(listProblems()).toMatchObject([{ about: { name: "bank_web" }, cause: "bad key" }]);

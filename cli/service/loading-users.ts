@@ -1,0 +1,33 @@
+import type { Service } from "../../model/api/responses.ts";
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import type { Api } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
+import type { Convergence } from "./convergence.ts";
+
+/**
+ * Returns the IDs of the services whose basic authentication secret a proxy is still loading. Sends no request if no
+ * service uses basic authentication.
+ */
+export async function listServicesLoadingUsers(
+  api: Api,
+  services: readonly Service[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const service = services
+    .filter(({ Spec }) => Object.keys(Spec.Labels ?? {}).some((label) => /^skein\.http\.(.+\.)?auth$/.test(label)))
+    .map(({ ID }) => ID);
+  if (service.length === 0) return [];
+  const filters = encodeFilters([], { service });
+  const routes = await api.poll<readonly RouteSummary[]>("/skein/v1/routes", { filters }, signal);
+  return routes.filter(({ IsLoadingUsers }) => IsLoadingUsers === true).map(({ ServiceID }) => ServiceID);
+}
+
+/** A service has not converged until its users can log in. */
+export function withLoadingUsers(view: Convergence): Convergence {
+  if (view.status.kind !== "settled") return view;
+  return {
+    ...view,
+    status: { kind: "working" },
+    note: "waiting for the proxies to load the basic authentication secret",
+  };
+}
