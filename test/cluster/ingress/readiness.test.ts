@@ -20,6 +20,7 @@ test("keeps a route pending, and the CLI waiting, until the proxy has loaded the
   const cluster = new TestCluster(undefined, { proxy: () => ({ ...noopProxy, load: async () => driver }) });
   onTestFinished(() => cluster.close());
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
+  manager.engine.images.add("busybox:latest");
   await manager.request("POST", "/secrets/create", { Name: "users", Data: btoa(`ann:$6$salt$${"a".repeat(86)}`) });
   const labels = ["host=a.test", "port=80", "tls=off", "auth=secret:users"].map((text) => `--label=skein.http.${text}`);
   const main = fileURLToPath(new URL("../../../cli/main.ts", import.meta.url));
