@@ -9,6 +9,7 @@ import {
 } from "./no-response.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import type { ProxyState } from "./proxy-state.ts";
+import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
 import { upgradeTable } from "./statistics.ts";
 import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-guard.ts";
@@ -119,6 +120,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "use_backend %[var(txn.backend)]",
       "default_backend not-found",
     ]),
+    renderSection("frontend repeat-delay", renderDelayFrontendLines(configDirectory)),
     renderSection(`backend ${httpsRedirectBackend}`, [
       `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
     ]),
@@ -222,6 +224,7 @@ function renderBackend(backend: Backend, configDirectory: string): string {
       ({ endpoint, isEnabled }, index) =>
         `server s${index} ${endpoint} ${index === 0 ? "backup" : taskOptions}${isEnabled ? "" : " disabled"}`,
     ),
+    ...renderDelayBackendLines(backend, configDirectory),
   ]);
 }
 

@@ -1,5 +1,6 @@
 import { type BackendRules, getBackendRules } from "./backend-rules.ts";
 import type { ProxyRoute } from "./proxy-state.ts";
+import { delayServer, needsRepeatDelay } from "./repeat-delay.ts";
 
 /*
  * HAProxy 2.4 cannot add backends or servers at run time. The configuration therefore declares spare backends and spare
@@ -114,6 +115,12 @@ export function updateLayout(
       if (slot.isEnabled === previous?.isEnabled) continue;
       if (slot.isEnabled) change.enable.push(`set server ${server} state ready`);
       else change.disable.push(`set server ${server} state maint`);
+    }
+    const needsDelay = needsRepeatDelay({ ...backend, slots });
+    // Enable the delay server last and disable it first, so that it is never enabled together with several tasks.
+    if (needsDelay !== needsRepeatDelay(backend)) {
+      if (needsDelay) change.disable.push(`set server ${backend.name}/${delayServer} state ready`);
+      else change.enable.unshift(`set server ${backend.name}/${delayServer} state maint`);
     }
     if (route !== undefined) change.layout.push({ ...backend, routeId: route.id, allow: route.allow, slots });
     else change.layout.push(backend.routeId === undefined ? backend : { ...backend, isRetired: true, slots });

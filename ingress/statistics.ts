@@ -1,4 +1,5 @@
 import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http/node-status.ts";
+import { delayServer } from "./repeat-delay.ts";
 
 /** Counts the responses with status 101 by slot, because HAProxy has no separate counter for them. */
 export const upgradeTable = {
@@ -57,7 +58,7 @@ export function parseTaskTraffic(csv: string, upgrades: string, workerPid: numbe
     [...upgrades.matchAll(/ key=(\S+) .* conn_cnt=(\d+)/g)].map(([, slot, count]) => [slot, Number(count)]),
   );
   return parseRows(csv)
-    .filter((read) => read("bck") === "0" && !read("status").startsWith("MAINT"))
+    .filter((read) => read("bck") === "0" && read("svname") !== delayServer && !read("status").startsWith("MAINT"))
     .map((read) => {
       const slot = `${read("pxname")}/${read("svname")}`;
       // Ignore `hrsp_1xx`, which also counts interim responses such as "103 Early Hints".
