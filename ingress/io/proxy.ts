@@ -9,6 +9,7 @@ import type {
   TaskTraffic,
 } from "../../model/http/node-status.ts";
 import { diffAllowLists } from "../allow-list.ts";
+import type { DownNode } from "../assigned-state.ts";
 import {
   accessLogRing,
   type ConfigOptions,
@@ -30,6 +31,7 @@ import {
 } from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
 import { destroyConnections } from "./destroy-connections.ts";
+import { findFrozenTasks } from "./frozen-node.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { HaproxyUpdates } from "./haproxy-updates.ts";
 import { PasswordCheckers } from "./password-checkers.ts";
@@ -159,6 +161,19 @@ export class IngressProxy {
       // An old worker rejects that command, because its backends are stopped.
       for (const id of parseStreamIds(await send("show sess"), slot)) await send(`shutdown session ${id}`);
     }
+  }
+
+  /** Returns the addresses of the tasks that have open requests and are frozen. Takes seconds. Throws during a reload. */
+  async listFrozenAddresses(nodes: readonly DownNode[]): Promise<ReadonlySet<string>> {
+    const slots = await this.#listBusySlots();
+    const tasks = [...new Map(slots.map((slot) => [`${slot.address}:${slot.port}`, slot])).values()];
+    const frozen = nodes.map(({ address, meshPrefix }) =>
+      findFrozenTasks(
+        { address, port: this.#options.httpPort },
+        tasks.filter((task) => task.address.startsWith(meshPrefix)),
+      ),
+    );
+    return new Set((await Promise.all(frozen)).flat().map(({ address }) => address));
   }
 
   async #listBusySlots(): Promise<readonly (SlotUsage & { readonly workerPid: number })[]> {

@@ -78,6 +78,8 @@ export class AssignmentChanges {
           this.#markNodeAddressChanged(asId(pair.id));
         if (pair.row && pair.before && getUnderlayFingerprint(pair.row) !== getUnderlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
+        if ((pair.row?.status.state === "down") !== (pair.before?.status.state === "down"))
+          this.peers.add(asId(pair.id));
         this.#collectKeyChange(pair.row, pair.before);
         if (isIngressCandidate(pair.row) !== isIngressCandidate(pair.before)) this.hasNewIngressSelection = true;
         return;

@@ -34,6 +34,7 @@ function createController({ isRunning = false } = {}) {
     busy: new Set<string>(),
     loadingRoutes: [] as string[],
     onApply: (_isSuperseded?: () => boolean): void => undefined,
+    probe: async (): Promise<readonly string[]> => [],
     aborts: [] as string[],
     applied: [] as ProxyState[],
     health: [] as ProxyHealth[],
@@ -51,6 +52,7 @@ function createController({ isRunning = false } = {}) {
       const endpoints = fake.applied.at(-1)?.routes[0]?.endpoints.map(({ address }) => address);
       fake.aborts.push(`${[...addresses]} while routing to ${endpoints}`);
     },
+    listFrozenAddresses: async () => new Set(await fake.probe()),
     getTaskTraffic: async () => [],
     isHealthy: async () => fake.isRunning,
     listBusyAddresses: async () => fake.busy,
@@ -155,6 +157,34 @@ test("aborts the requests to an unresponsive task once, after it has left the ro
   fake.failure = "";
   await vi.advanceTimersByTimeAsync(10_000);
   expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
+});
+
+const selfItem = { kind: "self", nodeId: "m1", meshPool: "10.0.0.0/16" } as AssignmentItem;
+const peer = { kind: "peer", nodeId: asId<"node">("w1"), slice: 1, dataPathAddress: "192.0.2.1" } as const;
+
+test("aborts the requests to a task only if its node is down and it is frozen", async () => {
+  const { fake, update } = createController();
+  const routes = createRoutes(["10.0.2.2"]);
+  fake.probe = async () => ["10.0.1.2"];
+  await update(selfItem, peer, routes);
+  fake.probe = async () => [];
+  await update(selfItem, { ...peer, isDown: true }, routes);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(fake.aborts).toEqual([]);
+  fake.probe = async () => ["10.0.1.2"];
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
+});
+
+test("updates routes during the probes of a down node, and aborts nothing if the node has returned", async () => {
+  const { fake, update } = createController();
+  const probe = Promise.withResolvers<readonly string[]>();
+  fake.probe = () => probe.promise;
+  await update(selfItem, { ...peer, isDown: true }, createRoutes([]));
+  expect((await update(selfItem, peer, createRoutes(["10.0.1.2"])))?.routes[0]?.endpoints).toHaveLength(1);
+  probe.resolve(["10.0.1.2"]);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(fake.aborts).toEqual([]);
 });
 
 test("fails the health check while the node is drained or lacks a certificate", async () => {

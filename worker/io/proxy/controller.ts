@@ -4,7 +4,7 @@ import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { buildProxyState } from "../../../ingress/assigned-state.ts";
+import { buildProxyState, listDownNodes } from "../../../ingress/assigned-state.ts";
 import type { IngressProxy } from "../../../ingress/io/proxy.ts";
 import { proxyPorts } from "../../../model/http/claims.ts";
 import {
@@ -35,6 +35,7 @@ export type ProxyDriver = Pick<
   | "isHealthy"
   | "listBusyAddresses"
   | "listLoadingRoutes"
+  | "listFrozenAddresses"
   | "getStatistics"
   | "getAccessLog"
   | "remove"
@@ -68,6 +69,8 @@ const maxLoadingRoutes = 100;
 export class ProxyController {
   readonly #options: ProxyControllerOptions;
   readonly #job = new CoalescedJob(() => this.#reconcile());
+  /** A separate job, because probes take seconds and must not delay route updates. */
+  readonly #frozenCheck = new CoalescedJob(() => this.#abortFrozenRequests());
   #driver: ProxyDriver | undefined;
   #assignments: Assignments = new Map();
   /**
@@ -177,6 +180,7 @@ export class ProxyController {
     }
     this.#lastAttemptedAssignments = assignments;
     await this.#abortLostRequests(unresponsiveAddresses);
+    if (this.#hasRoutes) void this.#frozenCheck.request(); // `#abortFrozenRequests` never rejects.
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
     if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkIntervalMs);
   }
@@ -214,6 +218,25 @@ export class ProxyController {
       this.#options.log("warn", "failed to abort the requests to an unresponsive node", {
         reason: getErrorMessage(error),
       });
+    }
+  }
+
+  /** Aborts the requests to frozen tasks on down nodes. The leader has already removed these tasks from the routes. */
+  async #abortFrozenRequests(): Promise<void> {
+    const { log, signal } = this.#options;
+    const nodes = listDownNodes(this.#lastAttemptedAssignments ?? new Map());
+    if (nodes.length === 0 || this.#driver === undefined || signal.aborted) return;
+    try {
+      const frozen = await this.#driver.listFrozenAddresses(nodes);
+      // A node may have returned during the probes.
+      const stillDown = listDownNodes(this.#assignments);
+      const addresses = [...frozen].filter((address) => stillDown.some((node) => address.startsWith(node.meshPrefix)));
+      if (addresses.length === 0 || signal.aborted) return;
+      log("warn", "aborting the requests to frozen tasks on a down node", { addresses: addresses.join() });
+      await this.#driver.abortRequests(new Set(addresses));
+    } catch (error) {
+      // The next health check tries again.
+      log("warn", "failed to abort the requests to a frozen node", { reason: getErrorMessage(error) });
     }
   }
 

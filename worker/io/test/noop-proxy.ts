@@ -11,6 +11,7 @@ export const noopProxy: ProxyLoader = {
     getStatistics: async () => new Map(),
     getAccessLog: async () => [],
     getTaskTraffic: async () => [],
+    listFrozenAddresses: async () => new Set(),
     abortRequests: async () => undefined,
     remove: async () => undefined,
   }),
