@@ -1,13 +1,16 @@
 import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http/node-status.ts";
 import { delayServer } from "./repeat-delay.ts";
 
-/** Counts the responses with status 101 by slot, because HAProxy has no separate counter for them. */
+const streamSuffix = "+";
+
+/** Counts by slot the responses with status 101, and all responses without a length. HAProxy counts neither. */
 export const upgradeTable = {
   name: "upgrades",
   line: "stick-table type string len 24 size 1m store conn_cnt",
   frontendRules: [
-    "http-response set-var(txn.slot) srv_name if { status 101 }",
+    "http-response set-var(txn.slot) srv_name if { status 101 } || !{ res.hdr(content-length) -m found }",
     "http-response track-sc1 be_name,concat(/,txn.slot) table upgrades if { status 101 }",
+    `http-response track-sc2 be_name,concat(/,txn.slot,${streamSuffix}) table upgrades if { var(txn.slot) -m found }`,
   ],
 } as const;
 
@@ -72,6 +75,8 @@ export function parseTaskTraffic(csv: string, upgrades: string, workerPid: numbe
         attempts: Number(read("stot")),
         responses: Math.max(0, started - Number(read("srv_abrt"))),
         responses5xx: Number(read("hrsp_5xx")),
+        streams: upgradesBySlot.get(slot + streamSuffix) ?? 0,
+        cancelled: Number(read("cli_abrt")),
         active: Number(read("scur")),
         isUnreachable: read("status").startsWith("DOWN"),
       };

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -326,6 +327,34 @@ test("counts complete responses and upgrades as a task's responses, but not inte
     await get(`http://shop.test/${path}`, { method: "POST" }).catch(() => undefined);
   await expect.poll(readCounters).toMatchObject([{ attempts: 5, active: 0 }]);
   await expect.poll(async () => (await readCounters())[0].responses).toBeLessThanOrEqual(3);
+});
+
+test("counts event streams and WebSockets as streams, and an unfinished body as active or cancelled", async () => {
+  const { apply, proxy, address, options } = createProxy();
+  const task = await startTask("", ({ url }, response) =>
+    response.writeHead(200, url === "/events" ? {} : { "content-length": 9 }).write("half"),
+  );
+  new WebSocketServer({ server: task.server });
+  await apply([createRoute("shop.test", [task])]);
+  const headers = { host: "shop.test" };
+  const socket = new WebSocket(`ws://${address}:${options.httpPort}/`, { headers });
+  await once(
+    socket.on("error", () => undefined),
+    "open",
+  );
+  const open = async (path: string) => {
+    const outgoing = request({ host: address, port: options.httpPort, path, headers, agent: false }).end();
+    await once(
+      outgoing.on("error", () => undefined),
+      "response",
+    );
+    return outgoing;
+  };
+  const [, unfinished] = [await open("/events"), await open("/unfinished")];
+  const readCounters = () => proxy.getTaskTraffic("shop.test");
+  await expect.poll(readCounters).toMatchObject([{ responses: 3, streams: 2, active: 3, cancelled: 0 }]);
+  unfinished.destroy();
+  await expect.poll(readCounters).toMatchObject([{ responses: 3, streams: 2, active: 2, cancelled: 1 }]);
 });
 
 test("aborts only the requests to the given tasks, even if they were opened before a reload", async () => {

@@ -36,6 +36,10 @@ export interface TaskTraffic {
   /** The attempts for which the task sent response headers. */
   readonly responses: number;
   readonly responses5xx: number;
+  /** The responses that announced no length, such as event streams and WebSockets. They may never end. */
+  readonly streams: number;
+  /** The attempts that the client ended, before or during the response. */
+  readonly cancelled: number;
   /** The requests, streams and WebSockets that are open now. */
   readonly active: number;
   /** True from a failed connection until the task accepts connections again. The task gets no requests in between. */

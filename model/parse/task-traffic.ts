@@ -16,8 +16,22 @@ const traffic = objectSchema<TaskTraffic>(
     attempts: count,
     responses: count,
     responses5xx: count,
+    streams: count,
+    cancelled: count,
     active: count,
     isUnreachable: flag,
   },
-  { defaults: { address: "", epoch: "", attempts: 0, responses: 0, responses5xx: 0, active: 0, isUnreachable: false } },
+  {
+    defaults: {
+      address: "",
+      epoch: "",
+      attempts: 0,
+      responses: 0,
+      responses5xx: 0,
+      streams: 0,
+      cancelled: 0,
+      active: 0,
+      isUnreachable: false,
+    },
+  },
 );

@@ -34,6 +34,8 @@ class Fixture {
     attempts: 70,
     responses: 60,
     responses5xx: 50,
+    streams: 7,
+    cancelled: 3,
     active: 0,
     isUnreachable: false,
   };
@@ -89,7 +91,9 @@ class Fixture {
     for (let at = 0; at < count; at += 1) this.#log.push({ ...common, time: this.#log.length, status, taskAddress });
   }
 
-  count(added: Partial<Record<"attempts" | "responses" | "responses5xx" | "active", number>>): void {
+  count(
+    added: Partial<Record<"attempts" | "responses" | "responses5xx" | "streams" | "cancelled" | "active", number>>,
+  ): void {
     for (const [field, amount] of Object.entries(added))
       this.counters = { ...this.counters, [field]: this.counters[field as keyof typeof added] + amount };
   }
@@ -257,8 +261,19 @@ describe("automatic promotion", () => {
 
   test("does not count open streams as hanging requests", async () => {
     const fixture = await observe();
-    fixture.count({ attempts: 20, responses: 20, active: 20 });
+    fixture.count({ attempts: 20, responses: 20, streams: 20, active: 20 });
     expect(await fixture.checkAfter(60_000)).toBe("updating");
+  });
+
+  test.each([
+    [0, "canary_failed"],
+    [1, "updating"],
+  ])("requires a complete response if the others are open or cancelled (%i complete)", async (complete, result) => {
+    const fixture = await observe();
+    fixture.count({ attempts: 20 + complete, responses: 20 + complete, active: 5, cancelled: 15 });
+    await fixture.checkAfter(60_000);
+    expect(await fixture.checkAfter(30_000)).toBe(result);
+    if (complete === 0) expect(getFailure(fixture)).toContain("started 20 responses, but completed none");
   });
 
   test("fails a canary that has stopped accepting connections, although its error rate is low", async () => {

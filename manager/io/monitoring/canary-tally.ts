@@ -1,7 +1,7 @@
 import type { AccessLogEntry, TaskTraffic } from "../../../model/http/node-status.ts";
 import type { RequestCounts } from "../../plan/release/canary-decision.ts";
 
-const noRequests: RequestCounts = { responses: 0, errors: 0, failures: 0, waiting: 0 };
+const noRequests: RequestCounts = { responses: 0, completed: 0, errors: 0, failures: 0, waiting: 0 };
 
 /** Counts the requests that one node's proxy has sent to the canary tasks during one update attempt. */
 export class ProxyTally {
@@ -26,7 +26,9 @@ export class ProxyTally {
     const getBaseline = (entry: TaskTraffic): TaskTraffic => {
       const ofTask = lastReadings.filter(({ address }) => address === entry.address);
       const isReloaded = ofTask.length > 0 && ofTask.every((last) => getWorker(last) !== getWorker(entry));
-      return isReloaded ? { ...entry, attempts: 0, responses: 0, responses5xx: 0 } : entry;
+      return isReloaded
+        ? { ...entry, attempts: 0, responses: 0, responses5xx: 0, streams: 0, cancelled: 0, active: 0 }
+        : entry;
     };
     this.#readings = new Map(
       entries.map((last) => {
@@ -45,7 +47,8 @@ export class ProxyTally {
   addLogEntries(entries: readonly AccessLogEntry[]): void {
     const failures = entries.filter(({ status }) => status < 0).length;
     const errors = entries.filter(({ status }) => status >= 500).length;
-    const added = { responses: entries.length - failures, errors, failures, waiting: 0 };
+    const responses = entries.length - failures;
+    const added = { responses, completed: responses, errors, failures, waiting: 0 };
     this.#finished = sumCounts([this.#finished, added]);
   }
 }
@@ -56,7 +59,13 @@ function getWorker({ epoch }: TaskTraffic): string | undefined {
 
 export function sumCounts(all: readonly RequestCounts[]): RequestCounts {
   const sum = (field: keyof RequestCounts): number => all.reduce((total, counts) => total + counts[field], 0);
-  return { responses: sum("responses"), errors: sum("errors"), failures: sum("failures"), waiting: sum("waiting") };
+  return {
+    responses: sum("responses"),
+    completed: sum("completed"),
+    errors: sum("errors"),
+    failures: sum("failures"),
+    waiting: sum("waiting"),
+  };
 }
 
 /**
@@ -64,12 +73,14 @@ export function sumCounts(all: readonly RequestCounts[]): RequestCounts {
  * also includes streams, which have a response, so some failures may be counted as waiting. None is left out.
  */
 function subtract(last: TaskTraffic, first: TaskTraffic): RequestCounts {
-  const getIncrease = (field: "attempts" | "responses" | "responses5xx"): number =>
+  const getIncrease = (field: "attempts" | "responses" | "responses5xx" | "streams" | "cancelled" | "active"): number =>
     Math.max(0, last[field] - first[field]);
   const unanswered = Math.max(0, getIncrease("attempts") - getIncrease("responses"));
   const waiting = Math.min(unanswered, last.active);
+  const unfinished = getIncrease("active") + getIncrease("cancelled");
   return {
     responses: getIncrease("responses"),
+    completed: Math.max(getIncrease("streams"), getIncrease("responses") - unfinished),
     errors: getIncrease("responses5xx"),
     failures: unanswered - waiting,
     waiting,

@@ -7,6 +7,8 @@ import type { Task } from "../../../model/task/task.ts";
 /** The proxies' attempts to send a request to the canary tasks, by outcome. A retry on another task changes nothing. */
 export interface RequestCounts {
   readonly responses: number;
+  /** A lower bound for the responses that were delivered completely, or that are streams. */
+  readonly completed: number;
   /** The responses with a 5xx status. */
   readonly errors: number;
   /** The attempts that ended without a response: the connection failed or was closed, or the client left. */
@@ -80,6 +82,9 @@ export function evaluateCanary(canary: Canary, { running, traffic }: CanaryObser
 function findMissingEvidence({ receivesTraffic }: Canary, traffic: CanaryTraffic): string | undefined {
   if (!traffic.isCurrent) return 'no proxy reported the requests of the canary tasks (see "skein route ls")';
   if (traffic.isUnreachable) return "a canary task does not accept the proxy's connections";
+  // Unfinished responses are not errors, because downloads can be slow, and clients often cancel them.
+  if (traffic.responses > 0 && traffic.completed === 0)
+    return `the canary tasks started ${traffic.responses} responses, but completed none of them`;
   // The new tasks of a blue-green update are not meant to receive production traffic.
   if (traffic.responses > 0 || !receivesTraffic) return undefined;
   return `the canary tasks received no request; send requests during the update, or set ${canaryLabels.maxErrorRate}=100% to promote without checking responses`;
