@@ -3,7 +3,6 @@ import type { Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
 import type { Assignments } from "../model/task/assignment.ts";
-import { getNodeGateway } from "../overlay-net/ipam/node-index.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
 
 type ReadFile = (id: string) => string | undefined;
@@ -69,23 +68,6 @@ export function buildProxyState(
     },
     rejections,
   };
-}
-
-export interface DownNode {
-  readonly address: string;
-  /** The first three octets of the mesh addresses of the node's tasks, with a trailing dot. */
-  readonly meshPrefix: string;
-}
-
-/** Returns the other nodes that the leader has marked as down. */
-export function listDownNodes(assignments: Assignments): readonly DownNode[] {
-  const self = assignments.get("self");
-  if (self?.kind !== "self") return [];
-  return [...assignments.values()].flatMap((item) =>
-    item.kind === "peer" && item.isDown === true && item.nodeId !== self.nodeId
-      ? [{ address: item.dataPathAddress, meshPrefix: getNodeGateway(self.meshPool, item.slice).replace(/\d+$/, "") }]
-      : [],
-  );
 }
 
 const duplicateRouteReason =

@@ -7,6 +7,12 @@ import type { Endpoint } from "../proxy-state.ts";
  * only `skeind` has stopped. A response from any process on the node can.
  */
 
+export interface DownNode {
+  readonly address: string;
+  /** The first three octets of the mesh addresses of the node's tasks, with a trailing dot. */
+  readonly meshPrefix: string;
+}
+
 interface ProbeTimeouts {
   readonly proxyMs: number;
   readonly tasksMs: number;

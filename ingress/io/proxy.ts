@@ -9,7 +9,6 @@ import type {
   TaskTraffic,
 } from "../../model/http/node-status.ts";
 import { diffAllowLists } from "../allow-list.ts";
-import type { DownNode } from "../assigned-state.ts";
 import {
   accessLogRing,
   type ConfigOptions,
@@ -31,7 +30,7 @@ import {
 } from "../statistics.ts";
 import { toUnavailableRoute, validateState } from "../validate.ts";
 import { destroyConnections } from "./destroy-connections.ts";
-import { findFrozenTasks } from "./frozen-node.ts";
+import { type DownNode, findFrozenTasks } from "./frozen-node.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { HaproxyUpdates } from "./haproxy-updates.ts";
 import { PasswordCheckers } from "./password-checkers.ts";

@@ -4,7 +4,7 @@ import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { buildProxyState, listDownNodes } from "../../../ingress/assigned-state.ts";
+import { buildProxyState } from "../../../ingress/assigned-state.ts";
 import type { IngressProxy } from "../../../ingress/io/proxy.ts";
 import { proxyPorts } from "../../../model/http/claims.ts";
 import {
@@ -26,6 +26,7 @@ import {
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs, type ProxyDrainRequest } from "../../../model/task/drain.ts";
 import type { Log } from "../log.ts";
+import { listDownNodes } from "./down-nodes.ts";
 
 export type ProxyDriver = Pick<
   IngressProxy,
