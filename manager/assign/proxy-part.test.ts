@@ -74,6 +74,14 @@ test("selects ingress nodes by proxy support and label", () => {
   expect([listServingNodes(), affected.affectsAll]).toEqual([["w1", "w2"], true]);
 });
 
+test("marks a node as down in its peer assignment until it returns", () => {
+  const getPeer = () => assigner.getAssignments(asId("w1"))?.shared[0]?.get("peer/w2")?.item;
+  scenario.runAll(`create web ${route("a.test")}`, "work", "down w2");
+  expect(getPeer()).toMatchObject({ isDown: true });
+  scenario.run("up w2");
+  expect(getPeer()).not.toHaveProperty("isDown");
+});
+
 test("adds the route's port to running tasks without replacing them", () => {
   scenario.runAll("create web constraint=node.hostname==w1", "work");
   const [before] = listItems("task");
