@@ -131,6 +131,7 @@ export class Assigner {
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
     const deferrable = new Set([...readers.deferrable].filter((id) => !nodes.has(id)));
+    for (const id of [...affected.peers, ...affected.downStates]) this.#proxy.setNode(id, view.node(id));
     const isProxyChanged = this.#refreshProxy(view, affected);
     const isUrgent =
       isProxyChanged || affected.affectsAllNodes || affected.hasNewKey || this.#ingress.version !== ingress;
@@ -208,6 +209,7 @@ export class Assigner {
       for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }
     this.#proxy = new ProxyPart(this.#guard);
+    for (const node of view.nodes()) this.#proxy.setNode(node.id, node);
     this.#proxy.refresh(
       view,
       view.find("service", "trait", "routed").map(({ id }) => id),

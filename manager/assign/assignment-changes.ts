@@ -33,6 +33,8 @@ export class AssignmentChanges {
   readonly own = new Set<NodeId>();
   /** Nodes that were added or removed, or whose address has changed. */
   readonly peers = new Set<NodeId>();
+  /** Nodes that have been marked as down, or are no longer down. */
+  readonly downStates = new Set<NodeId>();
   readonly networks = new Set<NetworkId>();
   /** For each network, the tasks that joined the network, left the network, or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
@@ -79,7 +81,7 @@ export class AssignmentChanges {
         if (pair.row && pair.before && getUnderlayFingerprint(pair.row) !== getUnderlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
         if ((pair.row?.status.state === "down") !== (pair.before?.status.state === "down"))
-          this.peers.add(asId(pair.id));
+          this.downStates.add(asId(pair.id));
         this.#collectKeyChange(pair.row, pair.before);
         if (isIngressCandidate(pair.row) !== isIngressCandidate(pair.before)) this.hasNewIngressSelection = true;
         return;

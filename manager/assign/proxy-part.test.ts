@@ -74,12 +74,14 @@ test("selects ingress nodes by proxy support and label", () => {
   expect([listServingNodes(), affected.affectsAll]).toEqual([["w1", "w2"], true]);
 });
 
-test("marks a node as down in its peer assignment until it returns", () => {
-  const getPeer = () => assigner.getAssignments(asId("w1"))?.shared[0]?.get("peer/w2")?.item;
-  scenario.runAll(`create web ${route("a.test")}`, "work", "down w2");
-  expect(getPeer()).toMatchObject({ isDown: true });
-  scenario.run("up w2");
-  expect(getPeer()).not.toHaveProperty("isDown");
+test("lists a down node in the proxy settings until it returns", () => {
+  const listDownNodes = () => listItems("proxySettings")[0]?.downNodes;
+  const node = assertPresent(scenario.world.state.node(asId("w2")), "w2");
+  commit({ table: "node", id: node.id, row: { ...node, dataPathAddress: "192.0.2.3" } });
+  scenario.runAll(`create web ${route("a.test")}`, "work", "kill w2");
+  expect(listDownNodes()).toEqual([{ nodeIndex: node.slice, dataPathAddress: "192.0.2.3" }]);
+  scenario.run("revive w2");
+  expect(listDownNodes()).toBeUndefined();
 });
 
 test("adds the route's port to running tasks without replacing them", () => {

@@ -1,12 +1,18 @@
-import type { ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { IssuedCertificate } from "../../model/http/certificate.ts";
 import { listRouteReferences } from "../../model/http/claims.ts";
 import { decodeContent } from "../../model/http/file-content.ts";
-import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
+import {
+  type DownNodeItem,
+  getProxyFileId,
+  type ProxyFileItem,
+  type RoutesItem,
+} from "../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
 import type { HttpRoute } from "../../model/http/route.ts";
 import { findFallbackPort, getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
+import type { Node } from "../../model/node/node.ts";
 import { canaryLabels } from "../../model/release/canary.ts";
 import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -27,6 +33,7 @@ export class ProxyPart {
   readonly #fileIdsByService = new Map<ServiceId, readonly string[]>();
   /** The number of services that use each file. */
   readonly #fileUseCounts = new Map<string, number>();
+  readonly #downNodes = new Map<NodeId, DownNodeItem>();
 
   constructor(guard: FaultGuard) {
     this.#guard = guard;
@@ -38,6 +45,12 @@ export class ProxyPart {
 
   hasRoutes(id: ServiceId): boolean {
     return this.#fileIdsByService.has(id);
+  }
+
+  /** Records whether a node is down. The next `refresh` publishes the change. */
+  setNode(id: NodeId, node: Node | undefined): void {
+    if (node?.status.state !== "down" || node.dataPathAddress === "") this.#downNodes.delete(id);
+    else this.#downNodes.set(id, { nodeIndex: node.slice, dataPathAddress: node.dataPathAddress });
   }
 
   /** Rebuilds the ingress settings and the items of these services. */
@@ -52,11 +65,13 @@ export class ProxyPart {
       return;
     }
     const { settings, acmeAccount } = view.ingress() ?? {};
+    const downNodes = [...this.#downNodes.values()].sort((left, right) => left.nodeIndex - right.nodeIndex);
     this.part.put({
       kind: "proxySettings",
       trustedProxies: settings?.trustedProxies ?? [],
       ...(settings?.proxyProtocol === "on" && { expectsProxyProtocol: true }),
       ...(acmeAccount !== undefined && { acmeThumbprint: acmeAccount.thumbprint }),
+      ...(downNodes.length > 0 && { downNodes }),
     });
   }
 

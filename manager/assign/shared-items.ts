@@ -58,7 +58,6 @@ export function buildPeerItem(peer: Node): PeerItem | undefined {
     // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
     // manager certificate but is no longer a Raft member.
     ...(peer.manager !== undefined && { isManager: true }),
-    ...(peer.status.state === "down" && { isDown: true }),
   };
 }
 

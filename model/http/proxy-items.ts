@@ -47,6 +47,13 @@ interface ProxySettingsItem {
   /** Set if connections from trusted proxies start with a PROXY protocol header. */
   readonly expectsProxyProtocol?: true;
   readonly acmeThumbprint?: string;
+  /** The nodes that are marked as down. Their containers may still be running. */
+  readonly downNodes?: readonly DownNodeItem[];
+}
+
+export interface DownNodeItem {
+  readonly nodeIndex: number;
+  readonly dataPathAddress: string;
 }
 
 /** `name` is the name of a secret or config, or the ID of a certificate. */

@@ -130,8 +130,6 @@ export interface PeerItem {
   /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
   readonly sourceAddresses?: readonly string[];
   readonly isManager?: true;
-  /** Set while the node is marked as down. Its containers may still be running. */
-  readonly isDown?: true;
 }
 
 /** A network on which this node has a task. Key "network/<id>". */

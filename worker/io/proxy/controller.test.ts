@@ -159,16 +159,17 @@ test("aborts the requests to an unresponsive task once, after it has left the ro
   expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
 });
 
-const selfItem = { kind: "self", nodeId: "m1", meshPool: "10.0.0.0/16" } as AssignmentItem;
-const peer = { kind: "peer", nodeId: asId<"node">("w1"), slice: 1, dataPathAddress: "192.0.2.1" } as const;
+const selfItem = { kind: "self", slice: 2, meshPool: "10.0.0.0/16" } as AssignmentItem;
+const allReady = { kind: "proxySettings", trustedProxies: [] } as const;
+const oneDown = { ...allReady, downNodes: [{ nodeIndex: 1, dataPathAddress: "192.0.2.1" }] };
 
 test("aborts the requests to a task only if its node is down and it is frozen", async () => {
   const { fake, update } = createController();
   const routes = createRoutes(["10.0.2.2"]);
   fake.probe = async () => ["10.0.1.2"];
-  await update(selfItem, peer, routes);
+  await update(selfItem, allReady, routes);
   fake.probe = async () => [];
-  await update(selfItem, { ...peer, isDown: true }, routes);
+  await update(selfItem, oneDown, routes);
   await vi.advanceTimersByTimeAsync(10_000);
   expect(fake.aborts).toEqual([]);
   fake.probe = async () => ["10.0.1.2"];
@@ -180,8 +181,8 @@ test("updates routes during the probes of a down node, and aborts nothing if the
   const { fake, update } = createController();
   const probe = Promise.withResolvers<readonly string[]>();
   fake.probe = () => probe.promise;
-  await update(selfItem, { ...peer, isDown: true }, createRoutes([]));
-  expect((await update(selfItem, peer, createRoutes(["10.0.1.2"])))?.routes[0]?.endpoints).toHaveLength(1);
+  await update(selfItem, oneDown, createRoutes([]));
+  expect((await update(selfItem, allReady, createRoutes(["10.0.1.2"])))?.routes[0]?.endpoints).toHaveLength(1);
   probe.resolve(["10.0.1.2"]);
   await vi.advanceTimersByTimeAsync(10_000);
   expect(fake.aborts).toEqual([]);

@@ -4,11 +4,12 @@ import { getNodeGateway } from "../../../overlay-net/ipam/node-index.ts";
 
 /** Returns the other nodes that the leader has marked as down. */
 export function listDownNodes(assignments: Assignments): readonly DownNode[] {
-  const self = assignments.get("self");
-  if (self?.kind !== "self") return [];
-  return [...assignments.values()].flatMap((item) =>
-    item.kind === "peer" && item.isDown === true && item.nodeId !== self.nodeId
-      ? [{ address: item.dataPathAddress, meshPrefix: getNodeGateway(self.meshPool, item.slice).replace(/\d+$/, "") }]
-      : [],
-  );
+  const [self, settings] = [assignments.get("self"), assignments.get("proxySettings")];
+  if (self?.kind !== "self" || settings?.kind !== "proxySettings") return [];
+  return (settings.downNodes ?? [])
+    .filter(({ nodeIndex }) => nodeIndex !== self.slice)
+    .map(({ nodeIndex, dataPathAddress }) => ({
+      address: dataPathAddress,
+      meshPrefix: getNodeGateway(self.meshPool, nodeIndex).replace(/\d+$/, ""),
+    }));
 }
