@@ -1,11 +1,11 @@
-import { nanosPerMs } from "../../base/clock.ts";
+import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isAvailable, type Task } from "../../model/task/task.ts";
-import type { StartingMove } from "../../model/volume/move.ts";
+import type { StartingMove, VolumeMove } from "../../model/volume/move.ts";
 
 /* Decides whether a task has started on the target of a move. */
 
@@ -22,7 +22,11 @@ export function listSlotReplicas(view: View, { id }: Service, slot: number): rea
     .sort((left, right) => left.meta.createdAt - right.meta.createdAt);
 }
 
-export function getStartState(view: View, service: Service, { slot, to }: StartingMove): StartState {
+export function getStartState(
+  view: View,
+  service: Service,
+  { slot, to }: Pick<StartingMove, "slot" | "to">,
+): StartState {
   if (service.removedAt !== undefined || getServiceSettings(service.spec).isStopped) return { kind: "unneeded" };
   const tasks = listSlotReplicas(view, service, slot);
   // The switch has set `movedTo` on all earlier tasks.
@@ -41,6 +45,19 @@ export function getStartState(view: View, service: Service, { slot, to }: Starti
   if (nodeState !== "ready") return { kind: "starting", reason: `the node is ${nodeState}` };
   const reason = newest?.status.error ?? `the task is still ${newest?.status.state ?? "pending"}`;
   return { kind: newest !== undefined && isAssigned(newest) ? "starting" : "unplaced", reason };
+}
+
+/** After this time, a task that fails has probably been running, and its failure has another cause than the move. */
+const returnRetryWindowMs = 3_600_000;
+
+type RetryableReturn = VolumeMove & Required<Pick<VolumeMove, "to" | "endedAt" | "retriesLeft">>;
+
+/** Returns the service's last move if it is a failed return that the leader may start again. */
+export function findRetryableReturn({ move }: Service, now: Instant): RetryableReturn | undefined {
+  if (move?.state !== "failed") return undefined;
+  const { to, endedAt = 0, retriesLeft = 0 } = move;
+  const isRetryable = to !== undefined && retriesLeft > 0 && now < endedAt + returnRetryWindowMs;
+  return isRetryable ? { ...move, to, endedAt, retriesLeft } : undefined;
 }
 
 /** Returns how long each state may last. A task that has been `running` for that long has started. */

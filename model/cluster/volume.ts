@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
 import type { VolumeMark } from "../volume/mark.ts";
 import type { Meta } from "./meta.ts";
@@ -50,6 +50,11 @@ export interface Volume extends ReportedVolume {
    * is never deleted.
    */
   readonly fingerprint?: string;
+  /**
+   * Set on the old copy if this service's task did not start after a move. The task may have damaged the new copy, so
+   * the old copy does not expire, and a move that replaces it keeps its data in another volume.
+   */
+  readonly keptFor?: ServiceId;
   /** True if the volume was deleted on its node while a service needed the data. */
   readonly isDeleted?: boolean;
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
@@ -60,7 +65,15 @@ export interface Volume extends ReportedVolume {
   readonly replaces?: readonly string[];
 }
 
-const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint", "replacedBy"] as const;
+const abandonmentFields = [
+  "isStale",
+  "supersededAt",
+  "reservedBy",
+  "expiresAt",
+  "fingerprint",
+  "keptFor",
+  "replacedBy",
+] as const;
 
 /**
  * Clears the fields that mark a volume copy as abandoned. Tasks can then mount the copy, and it is not deleted
@@ -75,8 +88,9 @@ export function clearAbandonmentFields(copy: Volume): Volume {
  * only for the node ID that it was made for.
  */
 export function getAbandonmentFields(copy: Volume): Partial<Volume> {
-  const { isStale, supersededAt, expiresAt, fingerprint, replacedBy } = copy;
+  const { isStale, supersededAt, expiresAt, fingerprint, keptFor, replacedBy } = copy;
   return {
+    ...(keptFor !== undefined && { keptFor }),
     ...(replacedBy !== undefined && { replacedBy }),
     ...(isStale === true && { isStale }),
     ...(supersededAt !== undefined && { supersededAt }),

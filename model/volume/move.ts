@@ -32,6 +32,8 @@ export interface VolumeMove {
    * back, the previous move is stored again, as failed.
    */
   readonly returnOf?: InstalledVolumes & { readonly id: string; readonly error: string };
+  /** On a return, the number of times that the leader may still start it again after a failure. */
+  readonly retriesLeft?: number;
   /** After a return that brought back the task's writes, the volumes on `from` with the data from before the move. */
   readonly keptVolumes?: readonly string[];
 }
@@ -101,6 +103,8 @@ export type MoveStep =
     >)
   /** Ends a move whose task has started on the target. */
   | { readonly kind: "confirm" }
+  /** Starts a failed return again. */
+  | { readonly kind: "retry" }
   /** Before the commit, the move simply ends. After the commit, the data is moved back. */
   | { readonly kind: "fail"; readonly error: string };
 

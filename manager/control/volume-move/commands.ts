@@ -29,11 +29,13 @@ import {
   listSlots,
   locateSlotData,
 } from "../../volume/move-checks.ts";
-import { listSlotReplicas } from "../../volume/move-start.ts";
+import { findRetryableReturn, listSlotReplicas } from "../../volume/move-start.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { holdSlot, releaseSlots } from "../service/hold.ts";
 import { createCopy, switchVolumes } from "./switch.ts";
+
+const returnRetries = 3;
 
 type CommandOf<Kind> = MoveCommand & { readonly kind: Kind };
 
@@ -98,17 +100,42 @@ function returnMove(draft: Draft, service: Service, move: StartingMove, error: s
     state: "copying",
     startedAt: context.now,
     returnOf: { ...pendingStart, id, error },
+    retriesLeft: returnRetries,
   };
-  const problem = findSourceProblem(draft, service, back) ?? findTargetProblem(draft, service, back);
-  if (problem === undefined) beginMove(draft, service, back);
-  else failMove(draft, service, back, { error: problem, now: context.now });
+  for (const name of move.volumes) {
+    const copy = draft.volume(volumeId(from, name));
+    if (copy?.supersededAt !== undefined) draft.put("volume", { ...copy, keptFor: service.id });
+  }
+  beginReturn(draft, service, back);
+}
+
+function beginReturn(draft: Draft, service: Service, move: ActiveMove): void {
+  const problem = findSourceProblem(draft, service, move) ?? findTargetProblem(draft, service, move);
+  if (problem === undefined) beginMove(draft, service, move);
+  else failMove(draft, service, move, { error: problem, now: move.startedAt });
+}
+
+function retryReturn(draft: Draft, service: Service | undefined, moveId: string, context: Context): CommandResult {
+  const move = service && findRetryableReturn(service, context.now);
+  if (service === undefined || move?.id !== moveId) return done;
+  const conflict = admit(draft, service, { kind: "move", slot: move.slot });
+  if (conflict?.decision === "reject") throw precondition(describeConflict(conflict.operation));
+  beginReturn(draft, service, {
+    ...omit(move, ["stoppedAt", "endedAt", "error"]),
+    id: context.mint(),
+    state: "copying",
+    startedAt: context.now,
+    retriesLeft: move.retriesLeft - 1,
+  });
+  return done;
 }
 
 export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Context): CommandResult {
   const service = requireRow(draft, "service", id);
   const error = "the move was canceled";
   if (isMoveStarting(service.move)) returnMove(draft, service, service.move, error, context);
-  else if (isMoveActive(service.move)) failMove(draft, service, service.move, { error, now: context.now });
+  else if (isMoveActive(service.move))
+    failMove(draft, service, omit(service.move, ["retriesLeft"]), { error, now: context.now });
   else throw precondition(`service ${service.spec.Name} has no move in progress`);
   return done;
 }
@@ -125,6 +152,7 @@ export function advanceMove(
   const { now } = context;
   const service = draft.service(id);
   const move = service?.move;
+  if (step.kind === "retry") return retryReturn(draft, service, moveId, context);
   if (service !== undefined && isMoveStarting(move) && move.id === moveId) {
     if (step.kind === "confirm") setMove(draft, service, omit(move, ["pendingStart"]));
     else if (step.kind === "fail") returnMove(draft, service, move, step.error, context);
@@ -172,7 +200,7 @@ function commitMove(
   if (returnOf === undefined)
     setMove(draft, service, { ...move, state: "completed", endedAt: now, ...(pendingStart && { pendingStart }) });
   else {
-    const original = { ...omit(move, ["returnOf"]), id: returnOf.id, from: to, to: from };
+    const original = { ...omit(move, ["returnOf", "retriesLeft"]), id: returnOf.id, from: to, to: from };
     const note = `the task's writes were moved back, and the data from before the move is kept in volume ${keptVolumes.join(", ")}`;
     const kept = keptVolumes.length > 0 && { keptVolumes, error: `${returnOf.error}; ${note}` };
     setMove(draft, service, { ...original, state: "failed", endedAt: now, error: returnOf.error, ...kept });
@@ -193,7 +221,9 @@ function failMove(
   move: ActiveMove,
   { error, now }: { readonly error: string; readonly now: Instant },
 ): void {
-  const cause = move.returnOf === undefined ? error : `${move.returnOf.error}; moving the data back failed: ${error}`;
+  const retry = (move.retriesLeft ?? 0) > 0 ? "; Skein tries again if the task still does not run" : "";
+  const cause =
+    move.returnOf === undefined ? error : `${move.returnOf.error}; moving the data back failed: ${error}${retry}`;
   setMove(draft, service, { ...move, state: "failed", endedAt: now, error: cause });
   releaseSlots(draft, service.id, move.id);
 }

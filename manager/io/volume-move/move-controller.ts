@@ -1,7 +1,8 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
+import type { NodeId } from "../../../base/id.ts";
 import type { Change } from "../../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../model/parse/move-message.ts";
 import { volumeMarkQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -12,6 +13,7 @@ import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
+import { findRetryableReturn, getStartState } from "../../volume/move-start.ts";
 import {
   type Controller,
   createFailingJob,
@@ -124,6 +126,7 @@ class MovePlanner {
   #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
     const { id, name, nodeId, reservedBy: moveId, expiresAt = never, fingerprint = "" } = copy;
     const { view } = this.#context;
+    if (moveId === undefined && copy.keptFor !== undefined) return this.#retryReturn(view.service(copy.keptFor), now);
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;
@@ -146,6 +149,23 @@ class MovePlanner {
       );
       await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
       this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
+    });
+  }
+
+  /** Starts a failed return again once both nodes are back, unless the task has started on the target after all. */
+  #retryReturn(service: Service | undefined, now: Instant): Instant {
+    const move = service && findRetryableReturn(service, now);
+    if (service === undefined || move === undefined) return never;
+    const { view } = this.#context;
+    const isReady = (id: NodeId): boolean => acceptsMoves(this.#port, id) && view.node(id)?.status.state === "ready";
+    const { kind } = getStartState(view, service, { slot: move.slot, to: move.from });
+    const hasFailed = kind === "failed" || kind === "unplaced";
+    const isCleaningUp = move.volumes.some((name) => view.volume(volumeId(move.to, name))?.reservedBy !== undefined);
+    if (!hasFailed || isCleaningUp || now < move.endedAt + recheckMs || !isReady(move.from) || !isReady(move.to))
+      return now + recheckMs;
+    return this.#addJob(`retry/${move.id}`, async () => {
+      const command = { kind: "advanceMove", id: service.id, moveId: move.id, step: { kind: "retry" } } as const;
+      await this.#port.submit(command, this.#port.signal);
     });
   }
 

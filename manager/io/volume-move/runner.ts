@@ -220,13 +220,13 @@ export class MoveRunner {
   }
 
   /**
-   * A return keeps the data that it replaces, because the task that failed may have damaged its copy. Returns the names
-   * of the volumes with that data.
+   * Keeps the replaced data if it is from before a failed move, because the task that failed may have damaged its copy.
+   * Returns the names of the volumes with that data.
    */
   async #install(source: SourceReport): Promise<readonly string[]> {
-    const { from, to, returnOf, volumes } = this.#move;
+    const { from, to, volumes } = this.#move;
     await this.#run(from, { kind: "copy", to, isFinal: true });
-    const keepsOldCopies = returnOf !== undefined;
+    const keepsOldCopies = volumes.some((name) => this.#port.view().volume(volumeId(to, name))?.keptFor !== undefined);
     const reply = await this.#run(to, { kind: "install", keepsOldCopies, ...this.#describeIncomingVolumes(source) });
     return parseStrings(reply ?? [])
       .slice(0, volumes.length)

@@ -241,6 +241,50 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(await world.move("back", "w2")).toMatchObject({ State: "completed" });
   });
 
+  /** Creates a service whose task truncates a file and fails when it starts on w2. */
+  async function damageOnTarget(name: string): Promise<void> {
+    await world.createService(name, { "skein.volume-move-keep": "0s" });
+    fs.writeFileSync(world.path("w1", `${name}_data`, "rows"), "intact");
+    vi.spyOn(world.node("w2").engine, "start").mockImplementation(async () => {
+      fs.truncateSync(world.path("w2", `${name}_data`, "rows"));
+      throw new EngineError("refused", "illegal instruction");
+    });
+  }
+
+  const readKeptRows = (name: string): string[] =>
+    listVolumes("w1")
+      .filter((volume) => volume.startsWith(`${name}_data.before-`))
+      .map((volume) => fs.readFileSync(world.path("w1", volume, "rows"), "utf8"));
+
+  test("starts a failed return again, and keeps the data from before the move", async () => {
+    await damageOnTarget("retried");
+    let hasFailed = false;
+    beforeFinalPass(() => {
+      if (hasFailed || fs.statSync(world.path("w2", "retried_data", "rows"), { throwIfNoEntry: false }) === undefined)
+        return;
+      hasFailed = true;
+      throw new Error("input/output error");
+    });
+    expect((await world.move("retried", "w2")).Error).toContain("moving the data back failed");
+    await world.untilRunningOn("retried", "w1");
+    expect(readKeptRows("retried")).toEqual(["intact"]);
+  });
+
+  test("keeps the data from before a failed move if the user cancels the return and moves the service back", async () => {
+    await damageOnTarget("manual");
+    const { copy } = MoveSource.prototype;
+    let cancellation: Promise<unknown> | undefined;
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(async function (this: MoveSource, operation, signal) {
+      if (fs.existsSync(world.path("w2", "manual_data", "rows")))
+        cancellation ??= world.node("m1").request("DELETE", "/skein/v1/services/manual/move");
+      await cancellation;
+      return copy.call(this, operation, signal);
+    });
+    expect((await world.move("manual", "w2")).Error).toMatch(/moving the data back failed: the move was canceled$/);
+    await until("the move back", async () => (await cli("service", "move", "manual", "--to", "w1")).exitCode === 0);
+    expect(readKeptRows("manual")).toEqual(["intact"]);
+  });
+
   test("returns to the source with the task's writes, and keeps the earlier data, if the task fails on the target", async () => {
     await world.createService("crash", { "skein.volume-move-keep": "0s" });
     fs.writeFileSync(world.path("w1", "crash_data", "rows"), "intact");

@@ -146,7 +146,7 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       Content: copy.content,
       Stale: copy.isStale === true,
       ...(copy.supersededAt !== undefined && { [copy.reservedBy === undefined ? "Superseded" : "Reserved"]: true }),
-      ...(copy.expiresAt !== undefined && { ExpiresAt: formatRfc3339(copy.expiresAt) }),
+      ...(copy.expiresAt !== undefined && copy.keptFor === undefined && { ExpiresAt: formatRfc3339(copy.expiresAt) }),
       Chosen: copy.isChosen === true,
       ...(bytes !== undefined && { Size: bytes }),
       ...(copy.stack !== undefined && { Stack: copy.stack }),
