@@ -81,7 +81,10 @@ export function getRepositoryExpectation(view: View, run: BackupRun): Repository
     ({ service, slot }) => service?.id === run.service?.id && slot === run.slot,
   );
   // With a directory on each node, the previous backup stays behind when a replica moves.
-  const lastBackup = allowsLocal && lastRun?.nodeId !== run.nodeId ? undefined : findLastBackup(view, run);
+  const isLeftBehind = allowsLocal
+    ? lastRun?.nodeId !== run.nodeId
+    : nodes !== undefined && isOnOtherDisks(nodes, run, lastRun?.nodeId);
+  const lastBackup = isLeftBehind ? undefined : findLastBackup(view, run);
   const common = { target, ...(lastBackup && { lastBackup }) };
   if (expected.includes(repository)) return { ...common, exists: true };
   // Prefer the repositories that are still in use, because an admin may have deleted those of removed stacks.
@@ -92,6 +95,27 @@ export function getRepositoryExpectation(view: View, run: BackupRun): Repository
   const directoryIds = [...new Set(holders.flatMap(({ directory }) => directory?.id ?? []))];
   const mountPoint = allowsLocal ? undefined : findExpectedMount(nodes, run.nodeId ?? "");
   return { ...common, siblings, directoryIds, ...(mountPoint !== undefined && { mountPoint }) };
+}
+
+/**
+ * Whether the previous backup is in another node's own directory. If the history no longer shows which node has made
+ * that backup, it may have been any node that has the repository.
+ */
+function isOnOtherDisks(nodes: StorageByNode, run: BackupRun, lastNodeId: NodeId | undefined): boolean {
+  const ownId = nodes[run.nodeId ?? ""]?.directory?.id;
+  const holders = Object.entries(nodes).filter(([id, { repositories }]) =>
+    lastNodeId === undefined ? repositories.includes(run.repository) : id === lastNodeId,
+  );
+  return (
+    holders.length > 0 &&
+    holders.every(
+      ([id, { directory }]) =>
+        id !== run.nodeId &&
+        directory?.id !== undefined &&
+        directory.id !== ownId &&
+        isLocalDirectory(nodes, id, directory),
+    )
+  );
 }
 
 /** Returns the repositories that must be in the directory of the run's node. */

@@ -169,14 +169,25 @@ describe("directory targets", () => {
       const simulation = withDirectories({ m1: own.mountPoint ? { ...own, id: "m1" } : own });
       backUpWithReport(simulation, { directory: { ...own, id: "w1" } });
       expect(getExpectation(simulation, "w1").exists).toBe(true);
-      const { lastBackup, ...expectation } = getExpectation(simulation, "w2");
-      expect(expectation).toEqual({ target: "offsite", siblings: [], directoryIds: ["w1"], ...own });
+      expect(getExpectation(simulation, "w1").lastBackup).toBeDefined();
+      expect(getExpectation(simulation, "w2")).toEqual({
+        target: "offsite",
+        siblings: [],
+        directoryIds: ["w1"],
+        ...own,
+      });
       expect(listProblems(simulation)).toEqual(["The backups of db are on the node's own disk"]);
       allowLocal(simulation);
       expect(getExpectation(simulation, "w2")).toEqual({ target: "offsite", siblings: [], directoryIds: ["w1"] });
       expect(listProblems(simulation)).toEqual([]);
     },
   );
+
+  test("expects the previous backup on another node if that backup was written to a share", () => {
+    const simulation = withDirectories({ m1: share, w2: {} });
+    backUpWithReport(simulation, { directory: share });
+    expect(getExpectation(simulation, "w2").lastBackup).toBeDefined();
+  });
 
   test("takes the nodes of an older version's backups from the run history", () => {
     const simulation = withDirectories({});
