@@ -269,9 +269,12 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
  */
 function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
-    const other = findTasksUsingVolumes(view, nodeId, [name]).find(
-      (task) => isLive(task) && (task.serviceId !== replica.service.id || task.slot !== replica.slot),
-    );
+    const users = findTasksUsingVolumes(view, nodeId, [name]).filter(isLive);
+    if (users.some(({ serviceId, canary }) => serviceId === replica.service.id && canary !== undefined))
+      throw createRestoreError(
+        `volume ${name} is also used by a canary task: promote the update or roll it back first`,
+      );
+    const other = users.find((task) => task.serviceId !== replica.service.id || task.slot !== replica.slot);
     if (other === undefined) continue;
     // Do not name a service of another stack, because the caller may not have access to that stack.
     if (other.serviceLabels[stackLabel] !== replica.service.spec.Labels[stackLabel])

@@ -131,7 +131,7 @@ function applyAction(draft: Draft, service: ConfiguredService, action: Action, c
 
 function start(draft: Draft, service: ConfiguredService, action: StartAction, cycle: ActionContext): void {
   const { now, mint, volumeLocator, clusterIndex } = cycle;
-  const homeId = action.nodeId === undefined ? volumeLocator.of(action.slot) : undefined;
+  const homeId = action.nodeId === undefined && action.canary === undefined ? volumeLocator.of(action.slot) : undefined;
   const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
   const stoppingTaskId = findStoppingPredecessor(draft, service, action, cycle);
   const startAfterTask = action.startAfterTask ?? stoppingTaskId;

@@ -151,7 +151,7 @@ function getTraits(
   return [
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isAutoRebalanced ? (["balanced"] as const) : []),
-    ...(backupLabel.to in service.spec.Labels ? (["backedUp"] as const) : []),
+    ...(listActiveSpecs(service).some(({ Labels }) => backupLabel.to in Labels) ? (["backedUp"] as const) : []),
     ...(isMoveInProgress(service.move) ? (["moving"] as const) : []),
     ...(movesVolumesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),

@@ -108,7 +108,10 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
     const copy = view.volume(volumeId(node.id, name));
     if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
-    const other = findMountingTasks(view, copy).find((task) => !belongsToSlot(task, service, plan.slot));
+    const users = findMountingTasks(view, copy);
+    if (users.some(({ serviceId, canary }) => serviceId === service.id && canary !== undefined))
+      return `volume ${name} on ${hostname} is also used by a canary task: promote the update or roll it back first`;
+    const other = users.find((task) => !belongsToSlot(task, service, plan.slot));
     if (other === undefined) continue;
     // Name the other service only if it is in the same stack, because the caller may not have access to other stacks.
     const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];

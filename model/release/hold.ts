@@ -1,5 +1,6 @@
 import { omit } from "../../base/collections.ts";
 import type { TaskId } from "../../base/id.ts";
+import { withBackupLabelsFrom } from "../backup/held-labels.ts";
 import type { View } from "../cluster/view.ts";
 import { isSameRegistry } from "../service/registry-auth.ts";
 import type { ConfiguredService, Service, TaskConfig, UpdateStatus } from "../service/service.ts";
@@ -88,8 +89,8 @@ export function isExcludedFromTraffic(task: Task): boolean {
 
 /**
  * Returns the service with the spec that its replicas are actually running. While an update is at its release command
- * or canary stage, the result has the previous task template, networks and ports, but the current labels and replica
- * count. Otherwise `service` is returned unchanged.
+ * or canary stage, the result has the previous task template, networks, ports and backup labels, but the current
+ * replica count and other labels. Otherwise `service` is returned unchanged.
  */
 export function getServingService(row: Service): ConfiguredService {
   const service = getRequestedService(row);
@@ -97,7 +98,7 @@ export function getServingService(row: Service): ConfiguredService {
   if (!isHeld(service) || previousSpec === undefined || previousSpecVersion === undefined) return service;
   const servingService = servingServiceCache.get(service) ?? {
     ...service,
-    spec: withTaskFieldsFrom(previousSpec, spec),
+    spec: withBackupLabelsFrom(previousSpec, withTaskFieldsFrom(previousSpec, spec)),
     specVersion: previousSpecVersion,
   };
   servingServiceCache.set(service, servingService);

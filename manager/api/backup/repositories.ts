@@ -8,6 +8,7 @@ import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { backupListQuery } from "../../../model/parse/node-queries.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend, SnapshotRequest } from "../backend.ts";
@@ -21,7 +22,8 @@ export function findTarget(view: View, name: string): BackupTarget {
 }
 
 /** Returns the requested backup target. The default is the target named in the service's labels. */
-export function selectTarget(view: View, { spec }: Service, requested: string | undefined): BackupTarget {
+export function selectTarget(view: View, service: Service, requested: string | undefined): BackupTarget {
+  const { spec } = getServingService(service);
   requireSafeStackName(spec, `service ${spec.Name} cannot have backups`);
   const name = requested ?? spec.Labels[backupLabel.to];
   if (name !== undefined) return findTarget(view, name);

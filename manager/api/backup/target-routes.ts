@@ -7,6 +7,7 @@ import { backupLabel } from "../../../model/backup/policy.ts";
 import { clusterRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/parse/backup/messages.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { allRepositories, isLocalDirectory, listKnownRepositories } from "../../backup/known-repositories.ts";
 import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
@@ -30,7 +31,10 @@ export function backupTargetRoutes(): readonly ClusterRoute[] {
 
 async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
   const view = rows.view();
-  const servicesByTarget = Map.groupBy(listVisibleServices(view), ({ spec }) => spec.Labels[backupLabel.to]);
+  const servicesByTarget = Map.groupBy(
+    listVisibleServices(view),
+    (service) => getServingService(service).spec.Labels[backupLabel.to],
+  );
   const targets = [...view.backupTargets()].map(
     ({ id, url, clusterState, allowsLocal, meta }): TargetSummary => ({
       Name: id,

@@ -5,7 +5,7 @@ import { getScratchTask } from "../../../model/backup/scratch-task.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { mediaTypes } from "../../../model/image/image.ts";
-import { getRequestedService, isHeld } from "../../../model/release/hold.ts";
+import { getRequestedService, getServingService, isHeld } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -78,6 +78,14 @@ describe.each([
       expect(() => deploy(ci, compose(held, "skein.backup.to=offsite", label))).toThrow("volume blog_data");
     },
   );
+
+  test("cannot change the backups of the replicas by removing the labels in a held update and adding others", () => {
+    start(compose("bind=/srv", "skein.backup.to=offsite", "skein.backup.command=admins"));
+    deploy(ci, compose(held));
+    const spec = compose(held, "skein.backup.to=offsite", "skein.backup.command=mine");
+    expect(() => deploy(ci, spec)).toThrow("a bind mount of /srv");
+    expect(getServingService(getService()).spec.Labels["skein.backup.command"]).toBe("admins");
+  });
 
   test("may replace a privileged service with an unprivileged service that has a release command", () => {
     start(compose("bind=/srv"));

@@ -7,6 +7,7 @@ import type { BackupRun, SlotStatus } from "../../../model/backup/run.ts";
 import { type BackupTarget, getTargetKind } from "../../../model/backup/target.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -121,7 +122,7 @@ export function removeTarget(draft: Draft, id: string): CommandResult {
   requireTarget(draft, id);
   const dependentService = draft
     .find("service", "trait", "backedUp")
-    .find(({ spec }) => spec.Labels[backupLabel.to] === id);
+    .find((service) => listActiveSpecs(service).some(({ Labels }) => Labels[backupLabel.to] === id));
   if (dependentService !== undefined)
     throw precondition(
       `backup target ${id} is in use by service ${dependentService.spec.Name}: change its ${backupLabel.to} label`,

@@ -1,5 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
+import { applyBackupLabelEdit } from "../../../model/backup/held-labels.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -94,10 +95,12 @@ function keepServingSpec(before: HeldService, updated: ConfiguredService): Confi
   const rest = omit(updated, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
   if (previousSpec === undefined || previousSpecVersion === undefined) return rest;
   // Scaling is independent of the update that is on hold, so rolling back that update must not undo the scaling.
-  const isScaled = updated.specVersion === before.specVersion && !isSame(updated.spec.Mode, before.spec.Mode);
+  const keepsTasks = updated.specVersion === before.specVersion;
+  const isScaled = keepsTasks && !isSame(updated.spec.Mode, before.spec.Mode);
+  const servingSpec = keepsTasks ? applyBackupLabelEdit(previousSpec, before.spec, updated.spec) : previousSpec;
   return {
     ...rest,
-    previousSpec: isScaled ? { ...previousSpec, Mode: updated.spec.Mode } : previousSpec,
+    previousSpec: isScaled ? { ...servingSpec, Mode: updated.spec.Mode } : servingSpec,
     previousSpecVersion,
     ...(previousRegistryAuth !== undefined && { previousRegistryAuth }),
   };

@@ -231,7 +231,9 @@ class GroupPlacer {
   }
 
   #createVolumeLocator(task: Task): SlotVolumeLocator | undefined {
-    const row = hasNodeVolumes(task.spec) ? this.#draft.service(task.serviceId) : undefined;
+    // Only a spec without volume affinity can have canary tasks, although the running version may still have affinity.
+    const row =
+      hasNodeVolumes(task.spec) && task.canary === undefined ? this.#draft.service(task.serviceId) : undefined;
     const service = row !== undefined && isReplica(task) ? getServingService(row) : row;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
