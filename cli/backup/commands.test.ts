@@ -131,3 +131,9 @@ test("`backup ls` shows a service's backups, or the status of all services", asy
     /^\(cluster state\) +offsite +@daily \(suspended\) +never +never +too old$/m,
   );
 });
+
+test("`backup ls` warns if the list may be incomplete", async () => {
+  respond({ snapshots: { Backups: [backup], Warnings: ["failed to read w2"] } });
+  expect(await run("backup ls -q db")).toEqual({ exitCode: 0, stdout: "b1\n", stderr: "Warning: failed to read w2\n" });
+  expect(stub.requests.at(-1)?.call).toContain("warnings=true");
+});

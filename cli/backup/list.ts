@@ -1,10 +1,10 @@
-import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
+import type { BackupList, BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
 import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
 import { formatBytes } from "../text/size.ts";
-import { formatDowntime, formatRunTarget, runsPath } from "./wait.ts";
+import { formatDowntime, formatRunTarget, printWarnings, runsPath } from "./wait.ts";
 
 const listUsage = "backup ls [OPTIONS] [SERVICE]";
 const formatFlag = stringFlag("Format output: 'table', 'json' or a Go template such as '{{.ID}}'");
@@ -28,14 +28,17 @@ export const list = command({
     quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 1 },
-  run: async ({ api, terminal, now }, values, [service]) => {
+  run: async (context, values, [service]) => {
+    const { api, terminal, now } = context;
     const { cluster = false, target } = values;
     if (cluster && (service !== undefined || target === undefined))
       throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
     if (cluster || service !== undefined) {
-      const query = { service, target, cluster: cluster ? "true" : undefined };
-      const backups = await api.get<readonly BackupSummary[]>("/skein/v1/backups/snapshots", query);
-      printList(terminal, buildBackupListing(backups, now()), values);
+      const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true" };
+      const reply = await api.get<BackupList | readonly BackupSummary[]>("/skein/v1/backups/snapshots", query);
+      const { Backups, Warnings } = "Backups" in reply ? reply : { Backups: reply, Warnings: [] };
+      printList(terminal, buildBackupListing(Backups, now()), values);
+      printWarnings(context, Warnings);
       return 0;
     }
     const statuses = await api.get<readonly BackupStatus[]>("/skein/v1/backups");

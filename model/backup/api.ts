@@ -101,6 +101,13 @@ export interface BackupSummary {
   readonly Snapshots: readonly { readonly ID: string; readonly Volume?: string }[];
 }
 
+/** The response of `GET /skein/v1/backups/snapshots` with `warnings=true`. Older versions ignore that parameter. */
+export interface BackupList {
+  readonly Backups: readonly BackupSummary[];
+  /** The reasons why the list may be incomplete. */
+  readonly Warnings: readonly string[];
+}
+
 /**
  * The body of `POST /skein/v1/services/{id}/backup`, `…/verify`, `…/restore` and `…/recover`. A backup accepts only
  * `Slot`. `POST /skein/v1/backups/targets/{name}/backup` backs up the cluster state, and has no body.

@@ -85,3 +85,10 @@ export function withoutCredentials(target: BackupTarget): BackupTarget {
   const nodes = Object.fromEntries(Object.keys(target.nodes ?? {}).map((id) => [id, { repositories: [] }]));
   return { ...omit(target, ["repositories", "creatableRepositories"]), nodes, credentials: {}, key: "" };
 }
+
+/** Returns the advice for backups that are missing from the target with this URL. */
+export function getMissingBackupAdvice(url: string): string {
+  return getTargetKind(url) === "directory"
+    ? "check that the right storage is mounted"
+    : "check the target's URL and the server's storage";
+}

@@ -4,9 +4,10 @@ import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { FilesQuery, FilesReply, RepositoryFile, StorageByNode } from "../../../model/backup/directory.ts";
 import type { Snapshot } from "../../../model/backup/job.ts";
 import { type BackupTarget, getTargetKind } from "../../../model/backup/target.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { backupDirectoryQuery, backupFilesQuery } from "../../../model/parse/node-queries.ts";
-import { maxRecordedNodes } from "../../backup/known-repositories.ts";
+import { getStorageByNode, maxRecordedNodes } from "../../backup/known-repositories.ts";
 import { getNodeName } from "../../backup/replica.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { findManagerNode, supportsBackups } from "./repositories.ts";
@@ -37,6 +38,8 @@ export interface RepositoryContent {
   readonly snapshots: readonly Snapshot[];
   /** For each node that has replied, the IDs of the snapshots in its directory. */
   readonly idsByNode: ReadonlyMap<NodeId, ReadonlySet<string>>;
+  /** The nodes that have stored backups in a directory that could not be read through any node. */
+  readonly unreadNodeIds: readonly NodeId[];
 }
 
 interface DirectoryRead {
@@ -101,15 +104,32 @@ export async function readDirectories(manager: ManagerBackend, read: DirectoryRe
   }
   // restic waits longer for slow storage, and explains a failure.
   if (!replies.has(managerId)) await add([], list(managerId));
-  for (const [nodeId, runId] of lastRunIds) {
+  const hasLastBackup = (nodeId: NodeId): boolean =>
+    [...snapshots.values()].some(({ tags }) => tags.includes(`backup=${lastRunIds.get(nodeId)}`));
+  for (const nodeId of lastRunIds.keys()) {
     // A node that is not upgraded yet cannot send the files. That node has already received this password for a backup.
     const isOutdated =
       supportsBackups(manager, nodeId) && !backupFilesQuery.isSupportedBy(manager.queryClientOf(nodeId));
-    if (isOutdated && ![...snapshots.values()].some(({ tags }) => tags.includes(`backup=${runId}`)))
-      await add([], list(nodeId));
+    if (isOutdated && !hasLastBackup(nodeId)) await add([], list(nodeId));
   }
   if (snapshots.size === 0 && errors.length > 0) throw errors[0];
-  return { snapshots: [...snapshots.values()], idsByNode };
+  const unreadNodeIds = listUnreadNodes(manager.view(), read, idsByNode).filter((id) => !hasLastBackup(id));
+  return { snapshots: [...snapshots.values()], idsByNode, unreadNodeIds };
+}
+
+/** Omits the nodes that have left the cluster, because a warning about such a node would never end. */
+function listUnreadNodes(
+  view: View,
+  { target, path }: DirectoryRead,
+  idsByNode: RepositoryContent["idsByNode"],
+): readonly NodeId[] {
+  const nodes = getStorageByNode(view, target.id);
+  const readIds = [...idsByNode].flatMap(([id, snapshots]) => (snapshots.size > 0 ? [nodes[id]?.directory?.id] : []));
+  return Object.entries(nodes)
+    .filter(([, { repositories }]) => repositories.includes(path))
+    .filter(([, { directory }]) => directory?.id === undefined || !readIds.includes(directory.id))
+    .map(([id]) => asId<"node">(id))
+    .filter((id) => !idsByNode.has(id) && view.node(id) !== undefined);
 }
 
 async function fetchFiles(

@@ -6,7 +6,12 @@ import { completeTag, type Snapshot } from "../../../model/backup/job.ts";
 import { isSafeRepositoryName } from "../../../model/backup/policy.ts";
 import { type BackupRun, getRunSubject } from "../../../model/backup/run.ts";
 import { findBackups, getFilterTags, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
-import { type BackupTarget, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
+import {
+  type BackupTarget,
+  getMissingBackupAdvice,
+  getRepositoryPath,
+  getTargetKind,
+} from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -20,7 +25,7 @@ import { findManagerNode, readRepository } from "./repositories.ts";
 
 /* Finds backups in the repositories of a target, including the backups of services that were renamed or removed. */
 
-export interface BackupListing extends Pick<RepositoryContent, "idsByNode"> {
+export interface BackupListing extends Omit<RepositoryContent, "snapshots"> {
   readonly target: BackupTarget;
   readonly repository: string;
   /** Newest first. */
@@ -47,8 +52,8 @@ export async function listClusterBackups(
   signal: AbortSignal,
 ): Promise<BackupListing> {
   const { repository } = getRunSubject(target.id, undefined);
-  const { snapshots, idsByNode } = await readSnapshots(manager, { target, repository }, { signal });
-  return { target, repository, backups: findBackups(snapshots, undefined), removedServices: [], idsByNode };
+  const { snapshots, ...nodes } = await readSnapshots(manager, { target, repository }, { signal });
+  return { target, repository, backups: findBackups(snapshots, undefined), removedServices: [], ...nodes };
 }
 
 /**
@@ -64,7 +69,7 @@ export async function listServiceBackups(
   const name = service.spec.Name;
   if (from !== undefined && from !== name) return await listBackupsByName(manager, { ...query, from }, requester);
   const { repository } = getRunSubject(target.id, service);
-  const { snapshots, idsByNode } = await readSnapshots(manager, { ...query, repository, name }, requester);
+  const { snapshots, ...nodes } = await readSnapshots(manager, { ...query, repository, name }, requester);
   const view = manager.view();
   const removedServices = listServiceNames(snapshots).filter((other) => !hasService(view, other));
   const volumes = listVolumeNames(view, service);
@@ -72,7 +77,7 @@ export async function listServiceBackups(
     .flatMap((other) => findBackups(snapshots, other))
     .filter(({ parts }) => parts.some(({ volume }) => volume !== undefined && volumes.includes(volume)));
   const backups = [...findBackups(snapshots, name), ...inherited].sort((left, right) => right.time - left.time);
-  return { target, repository, backups, removedServices, idsByNode };
+  return { target, repository, backups, removedServices, ...nodes };
 }
 
 /**
@@ -86,9 +91,9 @@ export async function listBackupsByName(
 ): Promise<BackupListing> {
   const { target, from: name } = query;
   for (const repository of listPossibleRepositories(manager.view(), query, requester.caller.stacks)) {
-    const { snapshots, idsByNode } = await readSnapshots(manager, { ...query, repository, name }, requester);
+    const { snapshots, ...nodes } = await readSnapshots(manager, { ...query, repository, name }, requester);
     const backups = findBackups(snapshots, name);
-    if (backups.length > 0) return { target, repository, backups, removedServices: [], idsByNode };
+    if (backups.length > 0) return { target, repository, backups, removedServices: [], ...nodes };
   }
   throw new SkeinError("NOT_FOUND", { kind: "backups of service", name: `${name} in target ${target.id}` });
 }
@@ -107,6 +112,19 @@ export function hasService(view: View, name: string): boolean {
 /** Returns the nodes that have the backup in their directory. */
 export function listHolders({ parts }: StoredBackup, { idsByNode }: BackupListing): readonly NodeId[] {
   return [...idsByNode].flatMap(([nodeId, ids]) => (parts.every(({ snapshot }) => ids.has(snapshot.id)) ? nodeId : []));
+}
+
+/** Returns a warning if the listing may be incomplete, because a node's directory could not be read. */
+export function describeUnreadNodes(view: View, { target, unreadNodeIds }: BackupListing): string | undefined {
+  if (unreadNodeIds.length === 0) return undefined;
+  const names = unreadNodeIds.map((id) => getNodeName(view, id)).sort();
+  const nodes = `${names.length === 1 ? "node" : "nodes"} ${names.join(", ")}`;
+  return `failed to read ${target.url} on ${nodes}, so any backups that are only there are not listed: check "skein node ls"`;
+}
+
+/** Returns the likely cause, or the fix, for a recorded backup that the listing lacks. */
+export function explainMissingBackups(view: View, listing: BackupListing): string {
+  return describeUnreadNodes(view, listing) ?? getMissingBackupAdvice(listing.target.url);
 }
 
 export function toBackupSummary(view: View, backup: StoredBackup, listing: BackupListing): BackupSummary {
@@ -191,7 +209,7 @@ async function readSnapshots(
     }
   };
   if (getTargetKind(target.url) !== "directory")
-    return { snapshots: await list(findManagerNode(manager)), idsByNode: new Map() };
+    return { snapshots: await list(findManagerNode(manager)), idsByNode: new Map(), unreadNodeIds: [] };
   const view = manager.view();
   const replicas = service
     ? listSlots(view, service).map((slot) => ({ service: getServingService(service), slot }))

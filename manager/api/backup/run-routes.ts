@@ -31,6 +31,7 @@ import { readJson } from "../http/body.ts";
 import { findNode, findService } from "../rows.ts";
 import {
   type BackupListing,
+  explainMissingBackups,
   hasService,
   listBackupRuns,
   listHolders,
@@ -208,16 +209,13 @@ function requireReadableBackup(
 }
 
 /** Returns a message if the listing lacks the last successful backup, for example because a share is not mounted. */
-function describeMissingBackup(
-  view: View,
-  { target, backups }: BackupListing,
-  { service, slot }: Replica,
-): string | undefined {
+function describeMissingBackup(view: View, listing: BackupListing, { service, slot }: Replica): string | undefined {
+  const { target, backups } = listing;
   const schedule = view.backupSchedule(service.id);
   const time = schedule?.target === target.id ? schedule.slots[slot]?.lastGoodAt : undefined;
   if (time === undefined || backups.some((backup) => backup.slot === slot && backup.time >= time)) return undefined;
   const subject = `the last good backup of ${service.spec.Name}.${slot}, from ${new Date(time).toISOString()}`;
-  return `${subject}, is missing from target ${target.id}: check that the right storage is mounted on every node`;
+  return `${subject}, is missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Problem } from "../../../model/api/live.ts";
-import type { BackupCondition, BackupStatus, RunSummary } from "../../../model/backup/api.ts";
+import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../model/backup/api.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/backup/policy.ts";
 import { formatRetention } from "../../../model/backup/retention.ts";
 import {
@@ -26,6 +26,8 @@ import { parseLenientBoolean } from "../http/query.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import {
   type BackupListing,
+  describeUnreadNodes,
+  explainMissingBackups,
   listBackupRuns,
   listBackupsByName,
   listClusterBackups,
@@ -49,8 +51,9 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const [view, now] = [rows.view(), rows.now()];
   const services = listVisibleServices(view).sort((left, right) => left.spec.Name.localeCompare(right.spec.Name));
   const serviceStatuses = services.flatMap((service) => {
-    const { Name, Labels } = service.spec;
-    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(getServingService(service).spec)];
+    const { spec } = getServingService(service);
+    const { Name, Labels } = spec;
+    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(spec)];
     if (target === undefined) return [];
     return buildResponse<BackupStatus>({
       Service: Name,
@@ -151,14 +154,14 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
-  return json(
-    200,
-    listing.backups.map((backup) => toBackupSummary(view, backup, listing)),
-  );
+  const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
+  if (!parseLenientBoolean(query, "warnings")) return json(200, Backups);
+  return json(200, { Backups, Warnings: [describeUnreadNodes(view, listing) ?? []].flat() } satisfies BackupList);
 }
 
 /** Throws if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */
-function rejectMissingBackups(view: View, { target, repository }: BackupListing, key: string | undefined): void {
+function rejectMissingBackups(view: View, listing: BackupListing, key: string | undefined): void {
+  const { target, repository } = listing;
   const service = key === undefined ? undefined : findService(view, key);
   const schedule = service && view.backupSchedule(service.id);
   const hasBackups =
@@ -168,7 +171,7 @@ function rejectMissingBackups(view: View, { target, repository }: BackupListing,
         Object.values(schedule.slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
   if (!hasBackups) return;
   const subject = service === undefined ? "the cluster state" : `service ${service.spec.Name}`;
-  const reason = `the backups of ${subject} are missing from target ${target.id}: check that the right storage is mounted on every node`;
+  const reason = `the backups of ${subject} are missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
   throw new SkeinError("PRECONDITION", { reason });
 }
 

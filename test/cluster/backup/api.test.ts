@@ -39,6 +39,7 @@ let key: string;
 let isStalled = false;
 let isWorkerOutdated = false;
 let areFilesOnManagers = false;
+let isWorkerUnreachable = false;
 
 const findLeader = () => managers.find((each) => each.node.presumedLeader() !== undefined);
 const get = async (path: string) => (await follower.request("GET", `/skein/v1${path}`)).body;
@@ -99,6 +100,7 @@ function replyToListing(client: NodeQueryClient, { repository, files }: Snapshot
 
 /** The directory /local is separate on each node. */
 function replyToFilesQuery(client: NodeQueryClient, { path }: FilesQuery): FilesReply {
+  if (isWorkerUnreachable && !isManager(client)) throw new Error("no reply");
   const snapshots = isManager(client) === areFilesOnManagers ? listSnapshots(path, "local") : [];
   if (snapshots.length === 0) return { files: [] };
   return { fingerprint: "files", files: [{ name: "config", data: btoa(JSON.stringify(snapshots)) }] };
@@ -224,6 +226,7 @@ test("reports that the last good backup is missing, instead of reporting that th
   const listing = await get("/backups/snapshots?service=shop_db");
   target.snapshots = snapshots;
   expect(listing.message).toContain("the backups of service shop_db are missing from target offsite");
+  for (const { message } of [listing, body]) expect(message).toMatch(/offsite: check the target's URL and the server/);
   expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
 });
 
@@ -255,7 +258,15 @@ test("lists a worker's own directory without sending the password to that worker
   areFilesOnManagers = true;
   expect((await planRestore()).body.message).toContain(`but not on node ${Hostname}`);
   areFilesOnManagers = false;
+  const listWithWarnings = () => get("/backups/snapshots?service=shop_db&target=local&warnings=true");
+  const warning = expect.stringContaining(`failed to read /local on node ${Hostname}`);
+  expect(await listWithWarnings()).toMatchObject({ Backups: [{ ID: id }], Warnings: [] });
+  isWorkerUnreachable = true;
+  expect((await listWithWarnings()).message).toEqual(warning);
   await setTarget("offsite");
+  await until("the new schedule", async () => (await listWithWarnings()).Backups);
+  expect(await listWithWarnings()).toEqual({ Backups: [], Warnings: [warning] });
+  isWorkerUnreachable = false;
   isWorkerOutdated = true;
   expect([await list("local"), workerListings]).toMatchObject([[{ ID: id }], ["/local/stacks/shop"]]);
   isWorkerOutdated = false;

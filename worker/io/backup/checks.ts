@@ -2,7 +2,7 @@ import { readFile, realpath } from "node:fs/promises";
 import type { DirectoryInfo } from "../../../model/backup/directory.ts";
 import type { BackupChecks, JobReport, LastBackup, RepositoryExpectation } from "../../../model/backup/job.ts";
 import { containsLastBackup } from "../../../model/backup/stored-backup.ts";
-import { getTargetKind } from "../../../model/backup/target.ts";
+import { getMissingBackupAdvice, getTargetKind } from "../../../model/backup/target.ts";
 import { findOutsideData } from "../outside-data.ts";
 import { isMounted } from "../volumes/mount-point.ts";
 import type { JobContext } from "./context.ts";
@@ -40,7 +40,7 @@ export async function prepareBackup(
   const repositoryWarning =
     mountWarning ??
     (lastBackup && !containsLastBackup(snapshots, lastBackup)
-      ? `the previous backup, from ${formatTime(lastBackup)}, is missing from the repository: check that the right storage is mounted`
+      ? `the previous backup, from ${formatTime(lastBackup)}, is missing from the repository: ${getMissingBackupAdvice(targetUrl)}`
       : undefined);
   const containerId = inspects?.taskId && findContainer(inspects.taskId);
   const outsideData = inspects === undefined ? [] : await findOutsideData(engine, { ...inspects, containerId, signal });
