@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { cp, mkdtemp, readdir, readFile, rm, truncate, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import type { Entry, HardState } from "../../core/types.ts";
 import { Random } from "../../test/random.ts";
 import { frameOffsets } from "../../test/sample-log.ts";
@@ -179,6 +179,9 @@ test("detects corruption of the last entry after a clean shutdown", async () => 
 });
 
 test("records that the last write is durable when the log becomes idle", async () => {
+  // On a slow disk, the real idle timer could expire before the append. `vi.waitFor` advances the fake timer.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
   const sync = vi.fn(realFiles.fdatasync);
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { fdatasync: sync, write } });
