@@ -2,14 +2,23 @@ import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http
 import { delayServer } from "./repeat-delay.ts";
 
 const streamSuffix = "+";
+const grpcErrorSuffix = "!";
+/** An ordinary chunked response is not a stream, because a page that never finishes would count as a success. */
+const isStream = "{ res.hdr(content-type) -i -m beg text/event-stream application/grpc }";
+/**
+ * The gRPC codes that correspond to a 5xx status. A call that fails before its first message has the code in its
+ * headers. HAProxy cannot read trailers.
+ */
+const isGrpcError = "{ res.hdr(grpc-status) -m str 2 4 12 13 14 15 }";
 
-/** Counts by slot the responses with status 101, and all responses without a length. HAProxy counts neither. */
+/** Counts by slot the responses with status 101, the streams and the failed gRPC calls. HAProxy counts none of them. */
 export const upgradeTable = {
   name: "upgrades",
   line: "stick-table type string len 24 size 1m store conn_cnt",
   frontendRules: [
-    "http-response set-var(txn.slot) srv_name if { status 101 } || !{ res.hdr(content-length) -m found }",
+    `http-response set-var(txn.slot) srv_name if { status 101 } || ${isStream}`,
     "http-response track-sc1 be_name,concat(/,txn.slot) table upgrades if { status 101 }",
+    `http-response track-sc1 be_name,concat(/,txn.slot,${grpcErrorSuffix}) table upgrades if { status 200 } ${isGrpcError}`,
     `http-response track-sc2 be_name,concat(/,txn.slot,${streamSuffix}) table upgrades if { var(txn.slot) -m found }`,
   ],
 } as const;
@@ -74,7 +83,7 @@ export function parseTaskTraffic(csv: string, upgrades: string, workerPid: numbe
         epoch: `${workerPid}/${slot}`,
         attempts: Number(read("stot")),
         responses: Math.max(0, started - Number(read("srv_abrt"))),
-        responses5xx: Number(read("hrsp_5xx")),
+        responses5xx: Number(read("hrsp_5xx")) + (upgradesBySlot.get(slot + grpcErrorSuffix) ?? 0),
         streams: upgradesBySlot.get(slot + streamSuffix) ?? 0,
         cancelled: Number(read("cli_abrt")),
         active: Number(read("scur")),

@@ -217,6 +217,33 @@ test("accepts identical large uploads, both in parallel and one after another", 
     expect(await Promise.all([upload(), upload(), upload()])).toEqual([200, 200, 200]);
 });
 
+test("counts gRPC calls that fail with a server error as errors of their task", async () => {
+  const { apply, proxy, address, options } = createProxy();
+  const task = { address: nextLoopbackAddress(), port: 5_051 };
+  const server = createHttp2Server().on("stream", (stream, headers) => {
+    const response = { "content-type": "application/grpc", "grpc-status": headers[":path"]?.slice(1) };
+    stream
+      .on("error", () => undefined)
+      .resume()
+      .on("end", () => stream.respond(response, { endStream: true }));
+  });
+  await once(server.listen(task.port, task.address), "listening");
+  const certificate = createCertificate("grpc.test");
+  await apply([createRoute("grpc.test", [task], { isHttp2: true })], { certificates: [certificate] });
+  const session = connect(`https://${address}:${options.httpsPort}`, { servername: "grpc.test", ca: certificate.pem });
+  onTestFinished(() => {
+    session.destroy();
+    server.close();
+  });
+  const [ok, notFound, internal, unavailable] = [0, 5, 13, 14];
+  for (const code of [ok, notFound, internal, unavailable])
+    await once(
+      session.request({ ":method": "POST", ":path": `/${code}`, ":authority": "grpc.test" }).end(),
+      "response",
+    );
+  await expect.poll(() => proxy.getTaskTraffic("grpc.test")).toMatchObject([{ attempts: 4, responses5xx: 2 }]);
+});
+
 test("preserves the authority, the trailers and the cancellation of a gRPC call", async () => {
   const { apply, address, options } = createProxy();
   const task = { address: nextLoopbackAddress(), port: 5_051 };

@@ -329,10 +329,10 @@ test("counts complete responses and upgrades as a task's responses, but not inte
   await expect.poll(async () => (await readCounters())[0].responses).toBeLessThanOrEqual(3);
 });
 
-test("counts event streams and WebSockets as streams, and an unfinished body as active or cancelled", async () => {
+test("counts event streams and WebSockets as streams, and an unfinished chunked body as active or cancelled", async () => {
   const { apply, proxy, address, options } = createProxy();
   const task = await startTask("", ({ url }, response) =>
-    response.writeHead(200, url === "/events" ? {} : { "content-length": 9 }).write("half"),
+    response.writeHead(200, url === "/events" ? { "content-type": "text/event-stream" } : {}).write("half"),
   );
   new WebSocketServer({ server: task.server });
   await apply([createRoute("shop.test", [task])]);

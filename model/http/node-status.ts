@@ -35,6 +35,7 @@ export interface TaskTraffic {
   readonly attempts: number;
   /** The attempts for which the task sent response headers. */
   readonly responses: number;
+  /** Includes the gRPC calls that failed with a server error. */
   readonly responses5xx: number;
   /** The responses that announced no length, such as event streams and WebSockets. They may never end. */
   readonly streams: number;
