@@ -10,7 +10,13 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ClusterViews } from "./cluster-views.ts";
 import { notFoundError, permissionError } from "./errors.ts";
 import { coversStack } from "./images.ts";
-import { listReachableVolumes, requireMovableVolumes, requireOwnData, requireOwnRepository } from "./own-data.ts";
+import {
+  listReachableVolumes,
+  requireMovableVolumes,
+  requireOwnData,
+  requireOwnRepository,
+  requireUnprivileged,
+} from "./own-data.ts";
 import { requireOwnLabels, requireOwnStack } from "./own-names.ts";
 import { listNetworkPrivileges, listTaskPrivileges } from "./privileges.ts";
 import { authorizeNewReferences } from "./service-spec.ts";
@@ -71,6 +77,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
       // A backup may contain a volume that the service no longer mounts. A restore would load it into another volume.
       const volumes = [...listReachableVolumes(all, service), ...backups.flatMap(listBackedUpVolumes)];
       requireOwnData(caller, service, volumes, all);
+      if (backups.some((backup) => backup.service !== service.spec.Name)) requireUnprivileged(caller, service, all);
       if ("repository" in command) requireOwnRepository(caller, command.repository);
       break;
     }

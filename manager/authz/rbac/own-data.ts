@@ -8,6 +8,7 @@ import type { Service, TaskConfig } from "../../../model/service/service.ts";
 import type { ClusterViews } from "./cluster-views.ts";
 import { permissionError } from "./errors.ts";
 import { isOwnVolume } from "./own-names.ts";
+import { listSpecPrivileges } from "./privileges.ts";
 import { listStacks } from "./stack-owner.ts";
 
 /*
@@ -37,6 +38,19 @@ export function requireOwnData(caller: Caller, service: Service, volumes: readon
       caller,
       `permission to back up or restore volume ${otherStackVolume}, which is not in the service's stack`,
     );
+}
+
+/**
+ * Throws unless the caller may load another service's backup into this service. The caller may control the content of
+ * that backup, and data can contain code.
+ */
+export function requireUnprivileged(caller: Caller, service: Service, all: View): void {
+  if (caller.privileged === true) return;
+  const [privilege] = listConfigs(all, service).flatMap((config) =>
+    listSpecPrivileges(caller, { ...service.spec, ...config }, all),
+  );
+  if (privilege !== undefined)
+    throw permissionError(caller, `permission to load another service's backup into a service with ${privilege}`);
 }
 
 /** Throws unless the repository holds the backups of one of the caller's stacks. */

@@ -154,6 +154,17 @@ describe("another stack's volume", () => {
   });
 });
 
+test("lets a deployer restore a privileged service only from its own backups", () => {
+  start(compose("bind=/srv", "skein.backup.to=offsite"));
+  const parts = [{ snapshot: { id: "1", tags: [] }, volume: "shop_data", path: "/data" }];
+  const restore = (service: string): void => {
+    const backup = { id: "b", clusterId: "", service, slot: 1, time: 0, parts };
+    run(ci, { kind: "restoreService", id: getService().id, target: "offsite", slot: 1, nodeId: asId("w1"), backup });
+  };
+  expect(() => restore("shop_mine")).toThrow("into a service with a bind mount of /srv");
+  expect(() => restore("shop_db")).not.toThrow();
+});
+
 test("denies a restore from the repository of another stack", () => {
   start(compose("skein.backup.to=offsite"));
   const backup = { id: "b", clusterId: "", slot: 1, time: 0, parts: [] };
