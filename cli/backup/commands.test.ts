@@ -119,6 +119,36 @@ test("`backup restore` succeeds while a failed release command holds an update",
   expect(outcome.stdout).toMatch(/The backup contains volume data\.\nThe restore replaces data on w2/);
 });
 
+test("`backup restore` fails if the task exits soon after it has started with the restored data", async () => {
+  const TaskTemplate = { RestartPolicy: { Condition: "none" } };
+  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate } };
+  const task = { ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "running" } };
+  respond({
+    restore: { Runs: ["r1"], Plan, Warnings: [] },
+    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
+    "services/db": service,
+    services: [service],
+    tasks: [task],
+  });
+  let time = 0;
+  const now = (): number => {
+    if (stub.requests.some(({ call }) => call.includes("/tasks")))
+      Object.assign(task, { DesiredState: "shutdown", Status: { State: "failed", Err: "task: non-zero exit (1)" } });
+    time += 1_000;
+    return time;
+  };
+  expect(await skein(["backup", "restore", "db"], { host: stub.host, directory, now })).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("does not keep running with the restored data"),
+  });
+});
+
+test("`backup restore` says that a dump replaces the other files in its volume", async () => {
+  const Backup = { ...backup, Snapshots: [{ ID: "0123abcd9999" }] };
+  respond({ restore: { Runs: [], Plan: { ...Plan, Backup }, Warnings: [] } });
+  expect((await run("backup restore --dry-run db")).stdout).toContain("such as uploads, will be missing");
+});
+
 test("`backup ls` shows a service's backups, or the status of all services", async () => {
   respond({
     snapshots: [backup],

@@ -97,7 +97,8 @@ async function restoreService(
   }
   // The result of an update is not the result of the restore, so wait only for the replicas.
   const target = { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true };
-  return await waitForServices(context, [target], { quiet: values.quiet, skipsMonitor: true });
+  if ((await waitForServices(context, [target], { quiet: values.quiet })) === 0) return 0;
+  throw new CliError(`the backup was restored, but service ${service} does not keep running with the restored data`);
 }
 
 function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNullable<RunResponse["Plan"]>): string {
@@ -106,6 +107,9 @@ function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNull
     `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`,
     `The backup contains ${Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.`,
     `The restore replaces ${Volumes.join(", ")} on ${Hostname}. Changes made after the backup will be missing from the restored data.`,
+    ...(Backup.Snapshots.some(({ Volume }) => Volume === undefined)
+      ? ["The dump is loaded into empty volumes. Other files in these volumes, such as uploads, will be missing too."]
+      : []),
     ...(Abandons.length === 0
       ? []
       : [

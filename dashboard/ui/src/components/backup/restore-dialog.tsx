@@ -144,6 +144,9 @@ function RestoreEffects({
           </>
         )}
       </li>
+      {Backup.Snapshots.some(({ Volume }) => Volume === undefined) && (
+        <li>The dump is loaded into empty volumes. Other files in these volumes, such as uploads, are not restored.</li>
+      )}
       <li>
         The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The service loses all changes that were made
         since then.
