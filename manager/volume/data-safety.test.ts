@@ -4,6 +4,7 @@ import type { VolumeMove } from "../../model/volume/move.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { findRetryableReturn } from "./move-start.ts";
 
 const nodeId = asId<"node">("m1");
 
@@ -35,6 +36,25 @@ test.each([
   );
   world.observe({ kind: "reports", nodeId, reports });
   expect(scenario.run("tasks db")).toMatch(new RegExp(`db.1b \\w+ on ${node}`));
+});
+
+test("retries a return that failed because a node is down, until the user cancels the move", () => {
+  const scenario = startFirstTask();
+  const { world } = scenario;
+  for (const line of ["work", "holds m1 data", "nodes w1", "store w1", "holds w1"]) scenario.run(line);
+  const getService = () => world.state.serviceByName("db");
+  const { id } = getService();
+  const advance = (step) => world.mustRun({ kind: "advanceMove", id, moveId: getService().move.id, step });
+  world.mustRun({ kind: "moveService", id, nodeId: asId("w1") });
+  advance({ kind: "stop" });
+  scenario.run("work");
+  advance({ kind: "commit", fingerprints: ["a"], pendingStart: { fingerprints: ["a"] } });
+  scenario.run("kill w1");
+  advance({ kind: "fail", error: "the task exited" });
+  const findRetry = () => findRetryableReturn(getService(), getService().move.endedAt);
+  expect(findRetry()).toMatchObject({ from: "w1", to: "m1" });
+  world.mustRun({ kind: "cancelMove", id });
+  expect(findRetry()).toBeUndefined();
 });
 
 test("does not retry a move off a drained node while the data from before the last attempt is kept", () => {

@@ -133,9 +133,12 @@ function retryReturn(draft: Draft, service: Service | undefined, moveId: string,
 export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Context): CommandResult {
   const service = requireRow(draft, "service", id);
   const error = "the move was canceled";
+  const failedReturn = findRetryableReturn(service, context.now);
   if (isMoveStarting(service.move)) returnMove(draft, service, service.move, error, context);
   else if (isMoveActive(service.move))
     failMove(draft, service, omit(service.move, ["retriesLeft"]), { error, now: context.now });
+  else if (failedReturn !== undefined)
+    setMove(draft, service, { ...omit(failedReturn, ["retriesLeft"]), error: "moving the data back was canceled" });
   else throw precondition(`service ${service.spec.Name} has no move in progress`);
   return done;
 }
