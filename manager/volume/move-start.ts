@@ -50,6 +50,9 @@ export function getStartState(
 /** After this time, a task that fails has probably been running, and its failure has another cause than the move. */
 const returnRetryWindowMs = 3_600_000;
 
+/** The delay before each retry of a failed return. */
+export const returnDelaysMs: readonly number[] = [2_000, 60_000, 600_000];
+
 type RetryableReturn = VolumeMove & Required<Pick<VolumeMove, "to" | "endedAt" | "retriesLeft">>;
 
 /** Returns the service's last move if it is a failed return that the leader may start again. */

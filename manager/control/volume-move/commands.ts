@@ -29,13 +29,11 @@ import {
   listSlots,
   locateSlotData,
 } from "../../volume/move-checks.ts";
-import { findRetryableReturn, listSlotReplicas } from "../../volume/move-start.ts";
+import { findRetryableReturn, listSlotReplicas, returnDelaysMs } from "../../volume/move-start.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { holdSlot, releaseSlots } from "../service/hold.ts";
 import { createCopy, switchVolumes } from "./switch.ts";
-
-const returnRetries = 3;
 
 type CommandOf<Kind> = MoveCommand & { readonly kind: Kind };
 
@@ -100,7 +98,7 @@ function returnMove(draft: Draft, service: Service, move: StartingMove, error: s
     state: "copying",
     startedAt: context.now,
     returnOf: { ...pendingStart, id, error },
-    retriesLeft: returnRetries,
+    retriesLeft: returnDelaysMs.length,
   };
   for (const name of move.volumes) {
     const copy = draft.volume(volumeId(from, name));

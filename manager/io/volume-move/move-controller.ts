@@ -1,8 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Change } from "../../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume, volumeId } from "../../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../model/parse/move-message.ts";
 import { volumeMarkQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -13,7 +12,8 @@ import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { findRetryableReturn, getStartState } from "../../volume/move-start.ts";
+import { findSourceProblem, findTargetProblem } from "../../volume/move-checks.ts";
+import { findRetryableReturn, getStartState, returnDelaysMs } from "../../volume/move-start.ts";
 import {
   type Controller,
   createFailingJob,
@@ -152,17 +152,19 @@ class MovePlanner {
     });
   }
 
-  /** Starts a failed return again once both nodes are back, unless the task has started on the target after all. */
+  /** Starts a failed return again once nothing prevents it, unless the task has started on the target after all. */
   #retryReturn(service: Service | undefined, now: Instant): Instant {
     const move = service && findRetryableReturn(service, now);
     if (service === undefined || move === undefined) return never;
     const { view } = this.#context;
-    const isReady = (id: NodeId): boolean => acceptsMoves(this.#port, id) && view.node(id)?.status.state === "ready";
+    const retryAt = move.endedAt + (returnDelaysMs.at(-move.retriesLeft) ?? 0);
+    if (now < retryAt) return retryAt;
     const { kind } = getStartState(view, service, { slot: move.slot, to: move.from });
     const hasFailed = kind === "failed" || kind === "unplaced";
-    const isCleaningUp = move.volumes.some((name) => view.volume(volumeId(move.to, name))?.reservedBy !== undefined);
-    if (!hasFailed || isCleaningUp || now < move.endedAt + recheckMs || !isReady(move.from) || !isReady(move.to))
-      return now + recheckMs;
+    const isConnected = [move.from, move.to].every((id) => acceptsMoves(this.#port, id));
+    // Wait instead of using up an attempt that is certain to fail.
+    const problem = findSourceProblem(view, service, move) ?? findTargetProblem(view, service, move);
+    if (!hasFailed || !isConnected || problem !== undefined) return now + recheckMs;
     return this.#addJob(`retry/${move.id}`, async () => {
       const command = { kind: "advanceMove", id: service.id, moveId: move.id, step: { kind: "retry" } } as const;
       await this.#port.submit(command, this.#port.signal);
