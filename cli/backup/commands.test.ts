@@ -143,6 +143,29 @@ test("`backup restore` fails if the task exits soon after it has started with th
   });
 });
 
+test.each([
+  { restored: "running", other: "pending", exitCode: 0 },
+  { restored: "complete", other: "running", exitCode: 1 },
+])("`backup restore` exits with $exitCode if the restored replica is $restored and another is $other", async (item) => {
+  const TaskTemplate = { RestartPolicy: { Condition: "on-failure" } };
+  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 2 } }, TaskTemplate } };
+  const getTask = (Slot: number, State: string) => ({
+    ServiceID: "s1",
+    Slot,
+    DesiredState: "running",
+    Status: { State },
+  });
+  respond({
+    restore: { Runs: ["r1"], Plan, Warnings: [] },
+    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 2, State: "complete" },
+    "services/db": service,
+    services: [service],
+    tasks: [getTask(1, item.other), getTask(2, item.restored)],
+  });
+  const { exitCode } = await skein(["backup", "restore", "--slot", "2", "db"], { host: stub.host, directory });
+  expect(exitCode).toBe(item.exitCode);
+});
+
 test("`backup restore` says that a dump replaces the other files in its volume", async () => {
   const Backup = { ...backup, Snapshots: [{ ID: "0123abcd9999" }] };
   respond({ restore: { Runs: [], Plan: { ...Plan, Backup }, Warnings: [] } });

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import type { Service } from "../../model/api/responses.ts";
-import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
+import type { RunRequest, RunResponse, RunSummary } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
@@ -8,7 +8,7 @@ import { waitForServices } from "../service/wait.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
 import { optionalField } from "../text/strings.ts";
 import { backupFlags, startRuns, toRunRequest } from "./run.ts";
-import { printWarnings, runFlags, waitForRuns } from "./wait.ts";
+import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 
 const restoreFlags = {
   ...backupFlags,
@@ -96,7 +96,13 @@ async function restoreService(
     return 0;
   }
   // The result of an update is not the result of the restore, so wait only for the replicas.
-  const target = { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true };
+  const { Slot: restoredSlot = 0 } = await api.get<RunSummary>(`${runsPath}/${Runs[0]}`);
+  const target = {
+    id: ID,
+    previousUpdateStartTime: UpdateStatus?.StartedAt,
+    ignoresReleaseAndCanary: true,
+    restoredSlot,
+  };
   if ((await waitForServices(context, [target], { quiet: values.quiet })) === 0) return 0;
   throw new CliError(`the backup was restored, but service ${service} does not keep running with the restored data`);
 }

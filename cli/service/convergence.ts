@@ -67,6 +67,11 @@ export interface WaitTarget {
    * update is still running its release command or canary tasks.
    */
   readonly ignoresReleaseAndCanary?: boolean;
+  /**
+   * The slot whose data the command has replaced, or 0 for a global service. The command waits only for this slot. Its
+   * task must keep running, so even exit code 0 is a failure.
+   */
+  readonly restoredSlot?: number;
 }
 
 /**
@@ -100,8 +105,7 @@ export function computeConvergence(input: {
     : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);
   const phase = service.UpdateStatus?.Phase;
-  const slots = buildReplicaStatuses(service, tasks, nodes);
-  const { running, desired } = countTasks(service, tasks, slots);
+  const { slots, running, desired } = summarizeReplicas(service, tasks, nodes, target);
   if (isStopped(service)) return computeStopProgress(service, tasks);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
   return {
@@ -115,6 +119,26 @@ export function computeConvergence(input: {
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
     ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
   };
+}
+
+function summarizeReplicas(
+  service: Service,
+  allTasks: readonly Task[],
+  nodes: readonly Node[],
+  { restoredSlot }: WaitTarget,
+): Pick<Convergence, "slots" | "running" | "desired"> {
+  const tasks = restoredSlot && !isJob(service) ? allTasks.filter(({ Slot }) => Slot === restoredSlot) : allTasks;
+  const statuses = buildReplicaStatuses(service, tasks, nodes);
+  if (restoredSlot === undefined || isJob(service)) return { slots: statuses, ...countTasks(service, tasks, statuses) };
+  const slots = statuses.map((slot) =>
+    slot.state === "complete" && slot.isRunning
+      ? { ...slot, isRunning: false, hasFailedPermanently: true, error: "the task exited with code 0" }
+      : slot,
+  );
+  const { running, desired } = countTasks(service, tasks, slots);
+  // A slot without tasks may have been removed by scaling down.
+  const desiredInSlot = restoredSlot <= desired || slots.length > 0 ? Math.min(desired, 1) : 0;
+  return { slots, running, desired: restoredSlot === 0 ? desired : desiredInSlot };
 }
 
 function isStopped({ Spec }: Service): boolean {

@@ -260,7 +260,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   if (conflictingVolume === undefined) return undefined;
   const { name } = conflictingVolume;
   if (view.volume(volumeId(node.id, name))?.reservedBy !== undefined) return `volume ${name} is being moved to it`;
-  const fix = `after "skein volume forget ${name} --node ${getNodeName(view, node.id)}", the restore keeps that data in ${name}.before-RUN`;
+  const fix = `choose another node with --node; or, after "skein volume forget ${name} --node ${getNodeName(view, node.id)}", the restore keeps that data in ${name}.before-RUN`;
   return `it already has different data in volume ${name}: ${fix}`;
 }
 
