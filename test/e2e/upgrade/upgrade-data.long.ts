@@ -127,7 +127,9 @@ test("restores and backs up on a worker that runs the older build", async () => 
 
 test("restarts no task when the worker is upgraded and the stacks are deployed again", () => upgrade("w1"));
 
-test("restores the backups of the older build", async () => {
+test("restores the backups of the older build, but deletes no anonymous volume with data", async () => {
+  await expect(skein("backup restore path_db")).rejects.toThrow("the restore would delete /outside");
+  await exec("path", "rm /outside/file");
   await forEachStack(async (stack) => {
     await exec(stack, "echo mistake >/data/value");
     await skein(`backup restore ${stack}_db`);
