@@ -1,6 +1,6 @@
 import { createTrustContext } from "../../../../../base/io/outbound-request.ts";
 import { listZoneCandidates } from "../state.ts";
-import { type DnsProvider, recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
+import { type DnsProvider, delegationHint, recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
 import { asList, asObject, asString, type JsonObject, parseObject, sanitize, send } from "./http.ts";
 
 const permissionsHint = "the API token needs the permissions Zone:Read and DNS:Edit for the zone";
@@ -34,7 +34,7 @@ export class CloudflareProvider implements DnsProvider {
       const [zone] = await this.#call("GET", `/zones?name=${candidate}`, signal);
       if (zone !== undefined) return `/zones/${getId(zone)}/dns_records`;
     }
-    throw new Error(`Cloudflare has no zone for ${name}: ${permissionsHint}`);
+    throw new Error(`Cloudflare has no zone for ${name}: ${permissionsHint}, or ${delegationHint}`);
   }
 
   async #findRecordIds(path: string, { name, value }: TxtRecord, signal: AbortSignal): Promise<readonly string[]> {

@@ -53,7 +53,7 @@ export async function isPublished(servers: readonly Resolver[], { name, value }:
   return servers.length > 0 && responses.every((records) => records.some((parts) => parts.join("") === value));
 }
 
-function ignoreMissingRecord(error: NodeJS.ErrnoException): readonly string[] {
+export function ignoreMissingRecord(error: NodeJS.ErrnoException): readonly string[] {
   if (error.code === "ENOTFOUND" || error.code === "ENODATA") return [];
   throw error;
 }

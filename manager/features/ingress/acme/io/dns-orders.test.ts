@@ -1,4 +1,4 @@
-import { X509Certificate } from "node:crypto";
+import { randomUUID, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { createServer as createTcpServer } from "node:net";
@@ -6,6 +6,7 @@ import { json } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../../../raft/test/free-port.ts";
 import { dayMs } from "../state.ts";
+import { followDelegation } from "./dns-delegation.ts";
 import { createResolver, findAuthoritativeServers, isPublished } from "./dns-lookup.ts";
 import { Rfc2136Provider } from "./rfc2136.ts";
 import { CertificateCluster } from "./test/certificate-cluster.ts";
@@ -35,7 +36,12 @@ describe("RFC 2136", () => {
     });
 
   beforeAll(async () => {
-    knot = await startKnot();
+    knot = await startKnot([
+      "_acme-challenge.alias CNAME _acme-challenge.hop",
+      "_acme-challenge.hop CNAME _ACME-challenge.End",
+      "*.catch-all CNAME ns",
+      "_acme-challenge.loop CNAME _acme-challenge.loop",
+    ]);
     ca = await startCa({ resolver: knot.address, httpPort: await freePort() });
   });
   afterAll(() => Promise.all([ca.stop(), knot.stop()]));
@@ -56,6 +62,35 @@ describe("RFC 2136", () => {
     expectIssued("shop.corp.test");
     expect([...cluster.state.certificates()]).toHaveLength(2);
     await expectNoRecord("shop.corp.test");
+  });
+
+  test("follows a chain of CNAME records, also when the leader changes after it has stored the TXT record", async () => {
+    cluster.onCommit = () => {
+      if (cluster.state.certificate("acme/*.alias.corp.test")?.challengeRecord !== undefined) cluster.stopLeader();
+    };
+    cluster.deploy("web", "*.alias.corp.test");
+    await cluster.settle();
+    expect(cluster.getRow("*.alias.corp.test").challengeRecord?.name).toBe("_acme-challenge.end.corp.test");
+    cluster.onCommit = undefined;
+    await cluster.settle();
+    expectIssued("*.alias.corp.test");
+    await expectNoRecord("end.corp.test");
+  });
+
+  test("obtains a certificate when a wildcard CNAME record matches the challenge name", async () => {
+    cluster.deploy("web", "*.catch-all.corp.test");
+    await cluster.settle();
+    expectIssued("*.catch-all.corp.test");
+  });
+
+  test("reads CNAME records from the next server when a nameserver is unreachable", async () => {
+    const name = "_acme-challenge.alias.corp.test";
+    const unreachable = createResolver(`127.0.0.2:${await freePort()}`);
+    const servers = await findAuthoritativeServers(createResolver(knot.address), name, knot.port);
+    expect(await followDelegation(name, async () => [unreachable, ...servers])).toEqual({
+      name: "_acme-challenge.end.corp.test",
+    });
+    expect(await followDelegation(name, async () => [unreachable])).toMatchObject({ name, isUncertain: true });
   });
 
   test("places only one order when the leader changes", async () => {
@@ -82,6 +117,7 @@ describe("RFC 2136", () => {
     ["the key's name is unknown", { dnsTsigKey: "other" }, "b.corp.test", "BADKEY"],
     ["the secret is not base64", { dnsSecret: "text" }, "c.corp.test", "in base64"],
     ["the server lacks the zone", {}, "other.test", "has no zone"],
+    ["the CNAME records form a loop", {}, "loop.corp.test", "form a loop"],
   ])("reports the cause and does not ask the CA to validate when %s", async (_title, settings, name, cause) => {
     cluster.configure(settings);
     cluster.deploy("web", `*.${name}`);
@@ -162,7 +198,7 @@ describe("Cloudflare", () => {
       return behavior !== "fails-to-delete" && records.delete(pathname.split("/").at(-1) ?? "")
         ? [200, {}]
         : [500, null];
-    const record = { ...((await json(request)) as { name: string; content: string }), id: `record${records.size}` };
+    const record = { ...((await json(request)) as { name: string; content: string }), id: randomUUID() };
     records.set(record.id, record);
     if (behavior !== "never-publishes")
       await resolver.manage("set-txt", { host: `${record.name}.`, value: JSON.parse(record.content) });
@@ -195,6 +231,49 @@ describe("Cloudflare", () => {
     await cluster.settle();
     expectIssued("*.shop.corp.test");
     expect([...records.keys()]).toEqual(["foreign"]);
+  });
+
+  const delegate = (domain: string, target: string): Promise<void> =>
+    resolver.manage("set-cname", { host: `_acme-challenge.${domain}.`, target: `${target}.` });
+
+  test("obtains certificates for domains at another provider that share a CNAME target", async () => {
+    const name = "_acme-challenge.shared.corp.test";
+    records.set("foreign", { id: "foreign", name, content: '"other"' });
+    for (const domain of ["one.test", "two.test"]) await delegate(domain, name);
+    cluster.deploy("web", "*.one.test,*.two.test");
+    await cluster.settle();
+    expectIssued("*.one.test");
+    expectIssued("*.two.test");
+    expect([...records.keys()]).toEqual(["foreign"]);
+  });
+
+  test.each([
+    ["apex", "corp.test"],
+    ["dkim", "mail._domainkey.corp.test"],
+    ["inner", "www._acme-challenge.corp.test"],
+    ["query", "_acme-challenge.a&name=www.corp.test"],
+  ])("creates no record at a CNAME target that is not a challenge name (%s)", async (label, target) => {
+    behavior = "fails-to-delete";
+    await delegate(`${label}.test`, target);
+    cluster.deploy("web", `*.${label}.test`);
+    await cluster.settle();
+    const { failure, attempts } = cluster.getRow(`*.${label}.test`);
+    expect(failure?.message).toMatch(/CNAME record (from|of) _acme-challenge/);
+    expect(attempts?.map(({ kind }) => kind)).toEqual(["order"]);
+    expect(records.size).toBe(0);
+  });
+
+  test("continues the order at the new target when a wrong CNAME record is corrected", async () => {
+    await delegate("typo.test", "_acme-challenge.crop.test");
+    cluster.deploy("web", "*.typo.test");
+    await cluster.settle();
+    const { failure } = cluster.getRow("*.typo.test");
+    expect(failure?.message).toContain("_acme-challenge.crop.test (the CNAME target of _acme-challenge.typo.test)");
+    await delegate("typo.test", "_acme-challenge.typo.corp.test");
+    await cluster.settleAt(failure?.retryAt);
+    expectIssued("*.typo.test");
+    expect(ca.listOrders("*.typo.test")).toHaveLength(1);
+    expect(records.size).toBe(0);
   });
 
   test("lists the required permissions when the API token is rejected", async () => {

@@ -12,4 +12,7 @@ export interface DnsProvider {
   removeRecord(record: TxtRecord, signal: AbortSignal): Promise<void>;
 }
 
+/** The fix for a name outside the provider's zones. */
+export const delegationHint = "delegate the name to a zone of the DNS provider with a CNAME record";
+
 export const recordTtlSeconds = 60;

@@ -14,7 +14,7 @@ import {
   type TsigKey,
   withLengthPrefix,
 } from "./dns-message.ts";
-import type { DnsProvider, TxtRecord } from "./dns-provider.ts";
+import { type DnsProvider, delegationHint, type TxtRecord } from "./dns-provider.ts";
 
 const timeoutMs = 10_000;
 const firstTsigError = 16;
@@ -61,7 +61,7 @@ export class Rfc2136Provider implements DnsProvider {
       if (code >= firstTsigError) throw this.#createError(code);
       if (hasSoaAnswer) return candidate;
     }
-    throw new Error(`the nameserver ${this.#server.host} has no zone for ${name}: check --dns-server`);
+    throw new Error(`the nameserver ${this.#server.host} has no zone for ${name}: check --dns-server, or ${delegationHint}`);
   }
 
   async #exchange(message: Buffer, signal: AbortSignal): Promise<DnsResponse> {

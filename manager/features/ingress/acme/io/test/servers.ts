@@ -86,8 +86,11 @@ export async function startResolver(defaultAddress = ""): Promise<TestResolver> 
 
 export const tsigSecret = Buffer.alloc(32, "tsig").toString("base64");
 
-/** Serves the zone corp.test. The keys "acme" (SHA-256) and "long" (SHA-512) may update the zone. */
-export async function startKnot(): Promise<Server & { readonly address: string; readonly port: number }> {
+/**
+ * Serves the zone corp.test, with additional `records` in zone file syntax. The keys "acme" (SHA-256) and "long"
+ * (SHA-512) may update the zone.
+ */
+export async function startKnot(records: readonly string[] = []): Promise<Server & { readonly address: string; readonly port: number }> {
   const port = await freePort();
   const configuration = `
 server:
@@ -116,7 +119,7 @@ zone:
     acl: update
     journal-content: none
 `;
-  const zone = `$ORIGIN corp.test.\n$TTL 1\n@ SOA ns admin 1 60 60 60 1\n@ NS ns\nns A ${dnsHost}\n`;
+  const zone = `$ORIGIN corp.test.\n$TTL 1\n@ SOA ns admin 1 60 60 60 1\n@ NS ns\nns A ${dnsHost}\n${records.join("\n")}\n`;
   const files = { "knot.conf": configuration, zone };
   const server = await startProgram(["knotd", "--config", "knot.conf"], { files, listeners: [[dnsHost, port]] });
   return { ...server, address: `${dnsHost}:${port}`, port };
