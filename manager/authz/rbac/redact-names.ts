@@ -35,7 +35,13 @@ export function createNameRedactor(permissions: Permissions, all: View): (text: 
     const [suffix = ""] = /(?:\.\d{1,10})?\.?$/.exec(token) ?? [];
     return isOtherStackName(token.slice(0, token.length - suffix.length)) ? replacement + suffix : redactToken(token);
   };
-  return (text) => text.replace(ipv6Subnet, redactSubnet).replace(/\w[\w./-]*/g, redactName);
+  const { stacks } = permissions;
+  const redactWord = (token: string, offset: number, text: string): string => {
+    const before = text.slice(Math.max(0, offset - 32), offset);
+    const isOwnStack = /\bstack $/.test(before) && stacks.includes(token);
+    return isOwnStack || inputPrefix.test(before) ? token : redactName(token);
+  };
+  return (text) => text.replace(ipv6Subnet, redactSubnet).replace(/\w[\w./-]*/g, redactWord);
 }
 
 /**
@@ -55,4 +61,9 @@ function createOtherStackTest(permissions: Permissions, all: View): (name: strin
 }
 
 const replacement = "(of another stack)";
+/**
+ * Precedes a host name, a path or a label from the caller's own spec. Such a value is not the name of an object, even if
+ * an object has the same name. Redacting the value would garble the message, and reveal that the object exists.
+ */
+const inputPrefix = /\b(?:(?:host|not valid for) (?:\*\.)?|with path \/|[Ll]abel )$/;
 const ipv6Subnet = /\b[\da-f]{1,4}:[\da-f:]{1,36}\/\d{1,3}/g;
