@@ -8,6 +8,7 @@ import { listStackServices } from "./deploy-services.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
+import { suggestRoutes } from "./traefik.ts";
 
 export type StackRequest = DeployRequest & {
   /** Services that are defined in the files but belong to inactive profiles. */
@@ -22,6 +23,7 @@ export type StackRequest = DeployRequest & {
 export async function deployStack(context: ClientContext, request: StackRequest): Promise<number> {
   const { api, terminal } = context;
   const { stack, plan, options } = request;
+  await suggestRoutes(context, request);
   const orphans = options.prune === true ? findOrphanedServices(await listStackServices(api, stack), request) : [];
   const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request));
   await removeServices(

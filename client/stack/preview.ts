@@ -15,6 +15,7 @@ import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
 import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
 import { type FilePreview, listMountedIds, previewFile } from "./secret-config.ts";
+import { suggestRoutes } from "./traefik.ts";
 
 /** The change that a deploy would make to one object. */
 export interface StackChange extends Omit<ServiceChange, "effect"> {
@@ -31,6 +32,7 @@ export async function previewStack(context: ClientContext, request: StackRequest
   const { api } = context;
   const { stack, compose, plan, options } = request;
   await checkExternalNetworks(api, plan);
+  await suggestRoutes(context, request);
   const existing = await listStackServices(api, stack);
   const files: Record<"secret" | "config", Files> = { secret: new Map(), config: new Map() };
   for (const kind of ["secret", "config"] as const) {

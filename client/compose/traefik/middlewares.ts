@@ -1,0 +1,176 @@
+import { getLocalName, isTrue, type Settings, splitList } from "./labels.ts";
+import { removeTrailingSlash } from "./rule.ts";
+
+/** Route keys, such as "rate-limit", with their label values. */
+export type RouteKeys = Readonly<Record<string, string>>;
+
+/** The route keys that replace one middleware, and the reasons why they replace it only in part. */
+export interface Conversion {
+  readonly name: string;
+  readonly keys: RouteKeys;
+  readonly gaps: readonly string[];
+}
+
+export interface MiddlewareContext {
+  /** The middlewares of all services, because a router can use any of them. */
+  readonly middlewares: ReadonlyMap<string, Settings>;
+  /** The route's path prefix. */
+  readonly path: string;
+  /** Returns the value of `forward-auth` for a URL, or undefined if no route of the file serves that URL. */
+  readonly findAuthTarget: (address: string) => string | undefined;
+}
+
+/** Reads the settings of a middleware, and tracks them so that no setting is dropped without a note. */
+class SettingsReader {
+  readonly unread: Map<string, string>;
+
+  constructor(settings: Settings) {
+    // A setting such as "compress=true" only selects the type.
+    this.unread = new Map([...settings].flatMap(([path, value]) => (path.includes(".") ? [[path, value]] : [])));
+  }
+
+  take(path: string): string | undefined {
+    const value = this.unread.get(path);
+    this.unread.delete(path);
+    return value;
+  }
+
+  takeAll(prefix: string): readonly Header[] {
+    const paths = [...this.unread.keys()].filter((path) => path.startsWith(prefix));
+    return paths.map((path) => [path.slice(prefix.length), this.take(path)]);
+  }
+}
+
+type Header = readonly [name: string, value: string | undefined];
+/** Returns a string if the middleware cannot be converted at all. */
+type Converter = (settings: SettingsReader, context: MiddlewareContext) => RouteKeys | string;
+
+const maxChainDepth = 4;
+const basicAuthHint = 'create a secret with "htpasswd -nB USER", and set auth: secret:NAME';
+const credentialHeaderPattern = /authorization|cookie|key|password|secret|token/i;
+
+const converters: ReadonlyMap<string, Converter> = new Map<string, Converter>([
+  ["basicauth", () => basicAuthHint],
+  ["digestauth", () => basicAuthHint],
+  ["buffering", convertBuffering],
+  ["compress", () => ({ compress: "true" })],
+  ["errors", () => "set error-page: config:NAME, which covers the statuses 502, 503 and 504"],
+  ["forwardauth", convertForwardAuth],
+  ["headers", convertHeaders],
+  ["ipallowlist", (settings) => ({ allow: splitList(settings.take("ipallowlist.sourcerange")).join() })],
+  ["ipwhitelist", (settings) => ({ allow: splitList(settings.take("ipwhitelist.sourcerange")).join() })],
+  ["ratelimit", convertRateLimit],
+  ["redirectregex", () => "to redirect other hosts to this route, set redirect-from"],
+  ["redirectscheme", convertRedirectScheme],
+  ["retry", (settings) => dropAll(settings, "retry.")],
+  ["stripprefix", convertStripPrefix],
+]);
+
+/** Returns the names of the middlewares in a comma-separated list, with each chain replaced by its members. */
+export function expandChains(list: string | undefined, all: ReadonlyMap<string, Settings>): readonly string[] {
+  let names = splitList(list).map(getLocalName);
+  for (let depth = 0; depth < maxChainDepth; depth += 1) {
+    const members = names.flatMap((name) => splitList(all.get(name)?.get("chain.middlewares") ?? name));
+    names = [...new Set(members.map(getLocalName))];
+  }
+  return names;
+}
+
+export function getMiddlewareType(settings: Settings | undefined): string | undefined {
+  return [...(settings?.keys() ?? [])][0]?.split(".")[0];
+}
+
+export function convertMiddleware(name: string, context: MiddlewareContext): Conversion {
+  const settings = context.middlewares.get(name);
+  if (settings === undefined) return { name, keys: {}, gaps: ["it is not defined in this file"] };
+  const type = getMiddlewareType(settings) ?? "";
+  const reader = new SettingsReader(settings);
+  const keys = converters.get(type)?.(reader, context) ?? `routes have no equivalent of ${type}`;
+  if (typeof keys === "string") return { name, keys: {}, gaps: [keys] };
+  return { name, keys, gaps: [...reader.unread.keys()].map((path) => `${path} is not converted`) };
+}
+
+/** Accepts settings that only tune something which routes do on their own. */
+function dropAll(settings: SettingsReader, prefix: string): RouteKeys {
+  settings.takeAll(prefix);
+  return {};
+}
+
+function convertRedirectScheme(settings: SettingsReader): RouteKeys | string {
+  if (settings.take("redirectscheme.scheme") !== "https") return "routes redirect only to HTTPS";
+  return dropAll(settings, "redirectscheme.");
+}
+
+function convertBuffering(settings: SettingsReader): RouteKeys {
+  const bytes = settings.take("buffering.maxrequestbodybytes") ?? "0";
+  return { ...dropAll(settings, "buffering.mem"), ...(bytes !== "0" && { "max-body": bytes }) };
+}
+
+/** Traefik's token bucket becomes a window with the same average rate, which is long enough to hold the burst. */
+function convertRateLimit(settings: SettingsReader): RouteKeys | string {
+  const average = Number(settings.take("ratelimit.average") ?? 0);
+  const burst = Number(settings.take("ratelimit.burst") ?? 1);
+  const [, count, unit = "s"] = /^(\d+)([smh])?$/.exec(settings.take("ratelimit.period") ?? "1s") ?? [];
+  if (average === 0) return {};
+  if (count === undefined) return "set rate-limit to a number of requests per period, such as 100/10s";
+  const periods = Math.max(1, Math.ceil(burst / average));
+  return { "rate-limit": `${average * periods}/${Number(count) * periods}${unit}` };
+}
+
+function convertStripPrefix(settings: SettingsReader, { path }: MiddlewareContext): RouteKeys | string {
+  settings.take("stripprefix.forceslash");
+  const prefixes = splitList(settings.take("stripprefix.prefixes")).map(removeTrailingSlash);
+  // Traefik removes the first prefix that matches.
+  const prefix = prefixes.find((candidate) => path.startsWith(candidate) || candidate.startsWith(path));
+  if (prefix === undefined) return {};
+  return prefix === path ? { "strip-path": "true" } : "strip-path can only remove the route's whole path";
+}
+
+function convertForwardAuth(settings: SettingsReader, { findAuthTarget }: MiddlewareContext): RouteKeys | string {
+  const target = findAuthTarget(settings.take("forwardauth.address") ?? "");
+  if (target === undefined) return "give the authentication service a route, and set forward-auth: SERVICE/PATH";
+  // The proxy always sets the X-Forwarded headers itself.
+  settings.take("forwardauth.trustforwardheader");
+  const headers = splitList(settings.take("forwardauth.authresponseheaders")).join();
+  return { "forward-auth": target, ...(headers !== "" && { "forward-auth-headers": headers }) };
+}
+
+function convertHeaders(settings: SettingsReader): RouteKeys | string {
+  const take = (key: string): string | undefined => settings.take(`headers.${key}`) || undefined;
+  const ifTrue = (key: string, value: string): string | undefined => (isTrue(take(key)) ? value : undefined);
+  const requestHeaders = settings.takeAll("headers.customrequestheaders.");
+  // The hint often ends up in the log of a CI job.
+  const [credential] = requestHeaders.find(([name, value]) => value && credentialHeaderPattern.test(name)) ?? [];
+  if (credential !== undefined) return `${credential} may be a credential, which all viewers of the route could read`;
+  const seconds = take("stsseconds") ?? "0";
+  const hsts = [`max-age=${seconds}`, ifTrue("stsincludesubdomains", "includeSubDomains"), ifTrue("stspreload", "preload")];
+  const [frameOptions, xssFilter] = [ifTrue("framedeny", "DENY"), ifTrue("browserxssfilter", "1; mode=block")];
+  // Routes redirect to HTTPS and set Vary anyway. With `cors`, they allow every method and header, and also cookies.
+  for (const key of ["forcestsheader", "sslredirect", "addvaryheader", "accesscontrolmaxage"]) take(key);
+  for (const key of ["methods", "headers", "credentials"]) take(`accesscontrolallow${key}`);
+  const keys = {
+    cors: splitList(take("accesscontrolalloworiginlist")).join(),
+    "request-headers": formatHeaders(
+      requestHeaders.filter(([name, value]) => `${name}: ${value}`.toLowerCase() !== "x-forwarded-proto: https"),
+    ),
+    "response-headers": formatHeaders([
+      ["Strict-Transport-Security", seconds === "0" ? undefined : hsts.filter(Boolean).join("; ")],
+      ["X-Frame-Options", take("customframeoptionsvalue") ?? frameOptions],
+      ["X-Content-Type-Options", ifTrue("contenttypenosniff", "nosniff")],
+      ["X-XSS-Protection", take("custombrowserxssvalue") ?? xssFilter],
+      ["Content-Security-Policy", take("contentsecuritypolicy")],
+      ["Content-Security-Policy-Report-Only", take("contentsecuritypolicyreportonly")],
+      ["Referrer-Policy", take("referrerpolicy")],
+      ["Permissions-Policy", take("permissionspolicy")],
+      ["Access-Control-Expose-Headers", take("accesscontrolexposeheaders")],
+      ...settings.takeAll("headers.customresponseheaders."),
+    ]),
+  };
+  return Object.fromEntries(Object.entries(keys).filter(([, value]) => value !== ""));
+}
+
+function formatHeaders(headers: readonly Header[]): string {
+  return headers
+    .flatMap(([name, value]) => (value === undefined ? [] : [`${name}: ${value.replace(/\s*\n\s*/g, " ")}`.trimEnd()]))
+    .join("\n");
+}

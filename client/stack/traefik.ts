@@ -1,0 +1,33 @@
+import type { Service, Whoami } from "../../model/api/responses.ts";
+import { type Api, ignoreNotFound } from "../api/api.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import type { ClientContext } from "../context.ts";
+import type { DeployRequest } from "./apply.ts";
+
+/** Prints the equivalent routes of the services that have Traefik labels, if nothing reads those labels. */
+export async function suggestRoutes({ api, terminal }: ClientContext, { stack, compose }: DeployRequest): Promise<void> {
+  const labels = Object.values(compose.services ?? {}).flatMap((service) =>
+    Object.keys({ ...service.labels, ...service.deploy?.labels }),
+  );
+  if (!labels.some((label) => /^traefik\./i.test(label)) || (await mayHaveTraefik(api, compose))) return;
+  // Few files need the converter, and it slows startup.
+  const { listTraefikHints } = await import("../compose/traefik/hint.ts");
+  for (const hint of listTraefikHints(stack, compose)) terminal.warn(hint);
+}
+
+async function mayHaveTraefik(api: Api, { services = {} }: Compose): Promise<boolean> {
+  if (Object.values(services).some(({ image, command }) => isTraefik(image, command))) return true;
+  // Docker Swarm has neither this endpoint nor routes, and a user who is limited to stacks cannot see all services.
+  const caller = await ignoreNotFound(api.get<Whoami>("/skein/v1/access/whoami"));
+  if (caller === undefined || (caller.Stacks ?? []).length > 0) return true;
+  return (await api.get<readonly Service[]>("/services")).some(({ Spec }) => {
+    const { Image, Args } = Spec.TaskTemplate.ContainerSpec;
+    return isTraefik(Image, Args);
+  });
+}
+
+/** The arguments identify a custom image. */
+function isTraefik(image: string | undefined, args: readonly string[] | null | undefined): boolean {
+  const hasProvider = (args ?? []).some((arg) => /^--providers\.(docker|swarm)/i.test(arg));
+  return hasProvider || /(^|[/_-])traefik([:@][^/]*)?$/.test(image ?? "");
+}
