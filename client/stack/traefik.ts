@@ -5,7 +5,10 @@ import type { ClientContext } from "../context.ts";
 import type { DeployRequest } from "./apply.ts";
 
 /** Prints the equivalent routes of the services that have Traefik labels, if nothing reads those labels. */
-export async function suggestRoutes({ api, terminal }: ClientContext, { stack, compose }: DeployRequest): Promise<void> {
+export async function suggestRoutes(
+  { api, terminal }: ClientContext,
+  { stack, compose }: DeployRequest,
+): Promise<void> {
   const labels = Object.values(compose.services ?? {}).flatMap((service) =>
     Object.keys({ ...service.labels, ...service.deploy?.labels }),
   );

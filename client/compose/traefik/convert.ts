@@ -160,7 +160,10 @@ function findProblem(keys: RouteKeys): string | undefined {
 function toLabels(routes: readonly { readonly name: string; readonly keys: RouteKeys }[]): Record<string, string> {
   const usedNames = new Set<string>();
   const entries = routes.flatMap(({ name, keys }, index) => {
-    const base = name.toLowerCase().replace(/^[^a-z0-9]|[^\w-]/g, "x").slice(0, 28);
+    const base = name
+      .toLowerCase()
+      .replace(/^[^a-z0-9]|[^\w-]/g, "x")
+      .slice(0, 28);
     let unique = base;
     for (let count = 2; usedNames.has(unique); count += 1) unique = `${base}-${count}`;
     usedNames.add(unique);

@@ -143,7 +143,11 @@ function convertHeaders(settings: SettingsReader): RouteKeys | string {
   const [credential] = requestHeaders.find(([name, value]) => value && credentialHeaderPattern.test(name)) ?? [];
   if (credential !== undefined) return `${credential} may be a credential, which all viewers of the route could read`;
   const seconds = take("stsseconds") ?? "0";
-  const hsts = [`max-age=${seconds}`, ifTrue("stsincludesubdomains", "includeSubDomains"), ifTrue("stspreload", "preload")];
+  const hsts = [
+    `max-age=${seconds}`,
+    ifTrue("stsincludesubdomains", "includeSubDomains"),
+    ifTrue("stspreload", "preload"),
+  ];
   const [frameOptions, xssFilter] = [ifTrue("framedeny", "DENY"), ifTrue("browserxssfilter", "1; mode=block")];
   // Routes redirect to HTTPS and set Vary anyway. With `cors`, they allow every method and header, and also cookies.
   for (const key of ["forcestsheader", "sslredirect", "addvaryheader", "accesscontrolmaxage"]) take(key);

@@ -20,7 +20,8 @@ export interface Router {
 /** Entry points are defined outside the labels, so only their customary names reveal their ports. */
 const plainEntryPoint = /^(web|http|insecure|web-?insecure)$/i;
 const secureEntryPoint = /^(web-?secured?|https|secure)$/i;
-const knownRouterSettings = /^(rule|rulesyntax|entrypoints|middlewares|service|tls|tls\.(certresolver|domains).*|observability\..*)$/;
+const knownRouterSettings =
+  /^(rule|rulesyntax|entrypoints|middlewares|service|tls|tls\.(certresolver|domains).*|observability\..*)$/;
 const knownServiceSettings = /^loadbalancer\.(server\.(port|scheme)|sticky.*|healthcheck\..*|passhostheader)$/;
 
 export function readRouters(labels: TraefikLabels, middlewares: ReadonlyMap<string, Settings>): readonly Router[] {

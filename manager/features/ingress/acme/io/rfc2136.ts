@@ -61,7 +61,9 @@ export class Rfc2136Provider implements DnsProvider {
       if (code >= firstTsigError) throw this.#createError(code);
       if (hasSoaAnswer) return candidate;
     }
-    throw new Error(`the nameserver ${this.#server.host} has no zone for ${name}: check --dns-server, or ${delegationHint}`);
+    throw new Error(
+      `the nameserver ${this.#server.host} has no zone for ${name}: check --dns-server, or ${delegationHint}`,
+    );
   }
 
   async #exchange(message: Buffer, signal: AbortSignal): Promise<DnsResponse> {

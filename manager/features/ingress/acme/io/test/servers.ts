@@ -90,7 +90,9 @@ export const tsigSecret = Buffer.alloc(32, "tsig").toString("base64");
  * Serves the zone corp.test, with additional `records` in zone file syntax. The keys "acme" (SHA-256) and "long"
  * (SHA-512) may update the zone.
  */
-export async function startKnot(records: readonly string[] = []): Promise<Server & { readonly address: string; readonly port: number }> {
+export async function startKnot(
+  records: readonly string[] = [],
+): Promise<Server & { readonly address: string; readonly port: number }> {
   const port = await freePort();
   const configuration = `
 server:
