@@ -133,7 +133,9 @@ describe.each(fileSystems)("on %s", (type) => {
     await create(name, ...postgresCommand);
     await query("w1", name, "select 1");
     report(`${type}, database: ${await countTransactions(name)} transactions without a standby`);
-    const startLoad = () => execInService("w1", name, "sh", "-c", "pgbench -n -R 200 -T 600 >/dev/null 2>&1 &");
+    // The shell must outlive pgbench. PostgreSQL is PID 1, and treats a killed orphan as a crash of its own child.
+    const loadScript = "(pgbench -n -R 200 -T 600; true) >/dev/null 2>&1 &";
+    const startLoad = () => execInService("w1", name, "sh", "-c", loadScript);
     await startLoad();
     report(`${type}, database: ${await measureFirstRefresh(name)}`);
     // On ext4, the next refresh is many minutes away.
