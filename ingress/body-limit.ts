@@ -4,14 +4,20 @@
  */
 
 /** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
-export const bodyLimitScriptFile = "body-limit-1.lua";
+export const bodyLimitScriptFile = "body-limit-2.lua";
 
 const message = String.raw`413 Content Too Large\n`;
 
 export function renderBodyLimitRules(maxBytes: number): readonly string[] {
   const hasLength = "{ req.hdr(content-length) -m found }";
+  const isTooLarge = `{ req.hdr_val(content-length) gt ${maxBytes} }`;
   return [
-    `http-request return status 413 content-type text/plain string "${message}" if { req.hdr_val(content-length) gt ${maxBytes} }`,
+    // HAProxy 2 resets a connection that has unread data, and many clients then never read the response. A client that
+    // waits for "100 Continue" has sent no data.
+    ".if version_before(3.0)",
+    `http-request use-service lua.reject_body if ${isTooLarge} !{ req.hdr(expect) -m found }`,
+    ".endif",
+    `http-request return status 413 content-type text/plain string "${message}" if ${isTooLarge}`,
     ".if version_atleast(2.5)",
     `http-request set-var(txn.max_body) int(${maxBytes}) unless ${hasLength}`,
     "filter lua.body_limit",
@@ -27,6 +33,26 @@ export function renderBodyLimitRules(maxBytes: number): readonly string[] {
 }
 
 export const bodyLimitScript = `
+local function discard_body(applet, seconds)
+  local deadline = core.now().sec + seconds
+  while core.now().sec < deadline and #(applet:receive(65536) or "") > 0 do end
+end
+
+core.register_service("reject_body", "http", function(applet)
+  -- An HTTP/2 response is complete only when this function returns, and a client may stop sending when it sees the status.
+  local is_http2 = applet.f:fc_http_major() == 2
+  if is_http2 then discard_body(applet, 3) end
+  local body = "${message}"
+  applet:set_status(413)
+  applet:add_header("content-type", "text/plain")
+  applet:add_header("content-length", tostring(#body))
+  -- The client must not send its next request before the rest of the body.
+  if not is_http2 then applet:add_header("connection", "close") end
+  applet:start_response()
+  applet:send(body)
+  if not is_http2 then discard_body(applet, 30) end
+end)
+
 if core.register_filter then
   local Filter = { id = "body limit", flags = filter.FLT_CFG_FL_HTX }
   Filter.__index = Filter

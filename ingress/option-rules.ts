@@ -5,10 +5,21 @@ import { renderBodyLimitRules } from "./body-limit.ts";
 
 /** HAProxy matches these types as prefixes. "text/" would also compress event streams, which delays their events. */
 const compressedTypes = [
-  "text/html text/css text/plain text/javascript text/xml text/csv text/markdown image/svg+xml font/ttf font/otf",
+  "text/html text/css text/javascript text/xml text/csv text/markdown image/svg+xml font/ttf font/otf",
   "application/javascript application/json application/ld+json application/manifest+json application/problem+json",
   "application/xml application/xhtml+xml application/rss+xml application/atom+xml application/wasm",
 ].join(" ");
+
+const compressionLines = [
+  "filter compression",
+  "compression algo gzip",
+  `compression type ${compressedTypes}`,
+  // Older versions hold back the last bytes of each chunk until the next chunk arrives. Logs and progress messages are
+  // often streamed as plain text, and HAProxy cannot compress only the responses that have a length.
+  ".if version_atleast(2.9)",
+  "compression type text/plain",
+  ".endif",
+];
 
 /** Returns the rules that run before authentication. The rate limit thus also protects the password check. */
 export function renderAdmissionRules({ corsOrigins, rateLimit, maxBodyBytes }: RouteOptions): readonly string[] {
@@ -34,9 +45,7 @@ export function renderForwardingRules(options: RouteOptions): readonly string[] 
     ...responseHeaders.map(
       (header) => `http-after-response ${header.value === "" ? `del-header ${header.name}` : renderSetAction(header)}`,
     ),
-    ...(compress === true
-      ? ["filter compression", "compression algo gzip", `compression type ${compressedTypes}`]
-      : []),
+    ...(compress === true ? compressionLines : []),
     ...(timeoutMs === undefined
       ? []
       : [`timeout server ${timeoutMs}ms`, `http-request set-var(txn.timeout) int(${timeoutMs})`]),

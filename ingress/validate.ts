@@ -41,9 +41,12 @@ export function validateState(state: ProxyState): {
     rejections,
     state: {
       ...rest,
-      routes: state.routes.flatMap((route) =>
-        acceptOrRecordRejection("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
-      ),
+      routes: state.routes.flatMap((route) => {
+        if (!acceptOrRecordRejection("route", route.id, findRouteError(route))) return replaceInvalidRoute(route);
+        // The route's own rules then deny every request, so that its error page and headers still apply.
+        acceptOrRecordRejection("route", route.id, findMissingAuthRoute(route));
+        return [route];
+      }),
       certificates: state.certificates
         .map((certificate) => ({ ...certificate, pem: normalizedPems.get(certificate.pem) ?? "" }))
         .filter((certificate) =>
@@ -65,6 +68,21 @@ export function toUnavailableRoute({ id, hosts, path, isHttps, usesAcme = false 
   return findRouteError(unavailableRoute) === undefined ? [unavailableRoute] : [];
 }
 
+/** Keeps the error page, and the allow list that restricts it, unless they are invalid themselves. */
+function replaceInvalidRoute(route: ProxyRoute): readonly ProxyRoute[] {
+  const { errorPage, allow } = route;
+  return toUnavailableRoute(route).map((replacement) => {
+    if (errorPage === undefined) return replacement;
+    const withPage = { ...replacement, errorPage, ...(allow !== undefined && { allow }) };
+    return findRouteError(withPage) === undefined ? withPage : replacement;
+  });
+}
+
+function findMissingAuthRoute({ authTarget, options: { forwardAuth } = {} }: ProxyRoute): string | undefined {
+  if (forwardAuth === undefined || authTarget !== undefined) return undefined;
+  return `forward-auth: ${describeMissingAuthRoute(forwardAuth)}`;
+}
+
 function findRouteError(route: ProxyRoute): string | undefined {
   const { hosts, path, endpoints, allow = [], users = [], redirectTo, maintenancePage = "" } = route;
   if (!hosts.every((host) => hostPattern.test(host))) return "invalid host name";
@@ -76,9 +94,7 @@ function findRouteError(route: ProxyRoute): string | undefined {
   if (!users.every((user) => hashPattern.test(user)))
     return "the basic authentication secret contains an unsupported or too expensive hash: create it with `openssl passwd -6` or `htpasswd -nB`";
   if (route.options !== undefined && !areOptionsValid(route.options)) return "invalid option";
-  const { authTarget, options: { forwardAuth } = {} } = route;
-  if (forwardAuth !== undefined && authTarget === undefined)
-    return `forward-auth: ${describeMissingAuthRoute(forwardAuth)}`;
+  const { authTarget } = route;
   if (authTarget !== undefined && !(hostPattern.test(authTarget.host) && /^[\w/-]+$/.test(authTarget.routeId)))
     return "invalid route of the authentication service";
   if (!endpoints.every(({ address, port }) => isIpv4(address) && isPort(port))) return "invalid task address";

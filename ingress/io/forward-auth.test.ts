@@ -27,6 +27,23 @@ async function startServices(handler?: RequestListener) {
   return { served, checks, services: { web: { keys, tasks: [web] }, sso: { tasks: [sso] } } };
 }
 
+/** Node.js reads and writes the bytes of a header as Latin-1. */
+const utf8Name = Buffer.from("Zoë").toString("latin1");
+
+/** Behaves like the `ForwardAuth` implementation in the source of Authelia 4.39. */
+const imitateAuthelia: RequestListener = ({ url = "", headers }, response) => {
+  const [method, scheme, host, uri] = ["method", "proto", "host", "uri"].map((name) => headers[`x-forwarded-${name}`]);
+  const portal = new URL(url, "https://sso.site.test").searchParams.get("authelia_url");
+  if (scheme !== "https" || host === undefined || method === undefined) return void response.writeHead(400).end();
+  if (uri === "/public") return void response.end();
+  if (headers.cookie === signedIn.cookie || headers["proxy-authorization"] === "Basic valid") {
+    const identity = { "Remote-User": "zoe", "Remote-Name": utf8Name, "Remote-Groups": "", "Remote-Email": "" };
+    return void response.writeHead(200, identity).end();
+  }
+  const status = headers.accept !== "text/html" ? 401 : method === "GET" ? 302 : 303;
+  response.writeHead(status, { location: `${portal}?rd=${encodeURIComponent(`https://${host}${uri}`)}` }).end();
+};
+
 describe.each(protocols)("over %s", (protocol) => {
   test("forwards an accepted request with its body, and with only the service's identity headers", async () => {
     const site = new OptionSite(protocol);
@@ -106,6 +123,45 @@ describe.each(protocols)("over %s", (protocol) => {
       await expectDenied();
     }
     expect(served).toEqual([]);
+  });
+
+  test("serves the route's error page and headers if the service has been removed", async () => {
+    const site = new OptionSite(protocol);
+    const { served, services } = await startServices();
+    const web = { ...services.web, keys: { ...keys, "error-page": "config:page", "response-headers": "X-A: 1" } };
+    await site.deploy({ ...services, web }, { "config/page": "Sorry" });
+    expect(await site.deploy({ web }, { "config/page": "Sorry" })).toHaveLength(1);
+    const response = await site.send("web/", { headers: signedIn });
+    expect(response).toMatchObject({ status: 503, text: "Sorry", headers: { "x-a": "1" } });
+    expect(served).toEqual([]);
+  });
+
+  test("follows the contract of Authelia's forward-auth endpoint", async () => {
+    const site = new OptionSite(protocol);
+    const { services } = await startServices(imitateAuthelia);
+    const autheliaKeys = {
+      "forward-auth": "sso/api/authz/forward-auth?authelia_url=https%3A%2F%2Fsso.site.test%2F",
+      "forward-auth-headers": "Remote-User,Remote-Groups,Remote-Email,Remote-Name",
+    };
+    await site.deploy({ ...services, web: { ...services.web, keys: autheliaKeys } });
+    const location = `https://sso.site.test/?rd=${encodeURIComponent("https://web.site.test/a?b=%2F")}`;
+    for (const [method, accept, status] of [
+      ["GET", "text/html", 302],
+      ["POST", "text/html", 303],
+      ["GET", "application/json", 401],
+    ] as const) {
+      const response = await site.send("web/a?b=%2F", { method, headers: { accept } });
+      expect(response).toMatchObject({ status, headers: { location } });
+    }
+    const forged = { "remote-user": "forged", "remote-groups": "forged", "remote-email": "forged" };
+    for (const credentials of [signedIn, { "proxy-authorization": "Basic valid" }]) {
+      const { text } = await site.send("web/", { headers: { ...credentials, ...forged } });
+      expect(JSON.parse(text).headers).toMatchObject({ "remote-user": "zoe", "remote-name": utf8Name });
+      expect(text).not.toContain("forged");
+    }
+    // A path with the policy "bypass" is allowed without an identity.
+    const bypassed = await site.send("web/public", { headers: forged });
+    expect([bypassed.status, bypassed.text.includes("remote-")]).toEqual([200, false]);
   });
 
   test("does not bypass the allow list or the password of the service's own routes", async () => {

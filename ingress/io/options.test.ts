@@ -1,5 +1,6 @@
 import { once } from "node:events";
-import { gunzipSync } from "node:zlib";
+import { connect } from "node:net";
+import { createGunzip, gunzipSync } from "node:zlib";
 import { describe, expect, test, vi } from "vitest";
 import { createProxy, createRoute, startTask } from "./test/harness.ts";
 import { echo, OptionSite, protocols } from "./test/option-site.ts";
@@ -90,6 +91,20 @@ describe.each(protocols)("over %s", (protocol) => {
     // Node.js reports no error if an HTTP/2 stream is reset with CANCEL.
     const wasReset = (): boolean => "rstCode" in stream && stream.rstCode !== 0;
     expect(await stream.toArray().then(wasReset, () => true)).toBe(true);
+  });
+
+  test("holds back no part of streamed plain text", async () => {
+    const site = new OptionSite(protocol);
+    const line = "step 1 of 2 is done\n";
+    const task = await startTask("web", (_, response) => response.setHeader("content-type", "text/plain").write(line));
+    await site.deploy({ web: { keys: { compress: "true" }, tasks: [task] } });
+    const { headers, stream } = await site.open("web/", { headers: gzip });
+    let received = "";
+    (headers["content-encoding"] === "gzip" ? stream.pipe(createGunzip()) : stream).on("data", (data) => {
+      received += data;
+    });
+    await vi.waitFor(() => expect(received).toBe(line), 10_000);
+    stream.destroy();
   });
 
   test("limits the rate of each route separately, and serves a client that keeps retrying", async () => {
@@ -185,12 +200,16 @@ describe.each(protocols)("over %s", (protocol) => {
     const task = await startTask("web", (incoming, response) =>
       echo(incoming, response.setHeader("content-type", "application/json")),
     );
+    const hanging = await startTask("hanging", () => undefined);
     const keys = { cors: "*", compress: "true", "rate-limit": "99999/s", "max-body": "1k", timeout: "1m" };
+    const slow = { keys: { timeout: "1s", "error-page": "config:page" }, tasks: [hanging] };
     const deploy = (version: number) => {
       const headers = { "request-headers": `X-Version: ${version}`, "response-headers": `X-Version: ${version}` };
-      return site.deploy({ web: { keys: { ...keys, ...headers }, tasks: [task] } });
+      return site.deploy({ slow, web: { keys: { ...keys, ...headers }, tasks: [task] } }, { "config/page": "Sorry" });
     };
     await deploy(0);
+    const timedOut = site.send("slow/");
+    await once(hanging.server, "request");
     const reloads = deploy(1).then(() => deploy(2));
     for (let version: unknown; version !== "2"; ) {
       const { headers, body } = await site.send("web/", { headers: gzip });
@@ -200,7 +219,27 @@ describe.each(protocols)("over %s", (protocol) => {
       expect((await site.open("web/", { method: "POST", body: Buffer.alloc(1_025) })).status).toBe(413);
     }
     await reloads;
+    expect(await timedOut).toMatchObject({ status: 504, text: "Sorry" });
   });
+});
+
+test("responds with status 413 to a client that reads only after it has sent a large body", async () => {
+  const { apply, address, options } = createProxy();
+  await apply([createRoute("a.test", [await startTask("a")], { options: { maxBodyBytes: 1_000 } })]);
+  // Larger than the socket buffers.
+  const body = Buffer.alloc(32 * 2 ** 20);
+  const socket = connect(options.httpPort, address).on("error", () => undefined);
+  socket.write(`POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: ${body.length}\r\n\r\n`);
+  expect(await new Promise((resolve) => socket.write(body, resolve))).toBeFalsy();
+  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1\.1 413 /);
+  socket.destroy();
+});
+
+test("keeps the error page of a route that the node rejects", async () => {
+  const { apply, get } = createProxy();
+  const route = createRoute("a.test", [await startTask("a")], { users: ["invalid"], errorPage: "Sorry" });
+  expect(await apply([route])).toHaveLength(1);
+  expect(await get("http://a.test/")).toMatchObject({ status: 503, body: "Sorry" });
 });
 
 test("counts the requests of each client behind a trusted proxy, and of each IPv6 subnet", async () => {
