@@ -77,8 +77,8 @@ test.each(["manager", "worker"])("a feature in %s/features is imported only by i
 });
 
 test("the pure code of a manager feature imports no values from code with side effects", () => {
-  // These two files only assemble a feature from its parts.
-  const isEntryPoint = (file: string): boolean => /\/(feature|manager)\.ts$/.test(file);
+  // These files assemble a feature from its parts. A command's definition refers to the handler of its route.
+  const isEntryPoint = (file: string): boolean => /\/(feature|manager|commands)\.ts$/.test(file);
   const pure = files.filter(
     ({ file }) =>
       file.startsWith("manager/features/") && !impurePaths.test(file) && !isTest(file) && !isEntryPoint(file),
@@ -106,13 +106,21 @@ test("the CLI imports only types from model/, so that it loads no model code at 
 });
 
 test("client/ and the code that it imports use no Node.js module, so that they run in the browser", () => {
-  const loaded = new Set(files.map(({ file }) => file).filter((file) => file.startsWith("client/") && !isTest(file)));
-  expect(loaded.size).toBeGreaterThan(50);
-  // The loop also visits the files that it adds to the set.
-  for (const file of loaded)
-    for (const target of listImports(file, withoutTypeImports(read(file) ?? ""))) loaded.add(target);
+  const loaded = listLoadedFiles(
+    files.map(({ file }) => file).filter((file) => file.startsWith("client/") && !isTest(file)),
+    "all",
+  );
+  expect(loaded.length).toBeGreaterThan(50);
   const usesNode = /["']node:|\bprocess\.\w|\bBuffer\.\w/;
-  expect([...loaded].filter((file) => usesNode.test(withoutComments(read(file) ?? "")))).toEqual([]);
+  expect(loaded.filter((file) => usesNode.test(withoutComments(read(file) ?? "")))).toEqual([]);
+});
+
+test("the daemon loads no command definition at startup, so that an idle worker stays small", () => {
+  const loaded = listLoadedFiles(["daemon/start.ts"], "static");
+  expect(loaded).toContain("manager/api/api.ts");
+  expect(loaded.filter((file) => /^manager\/.*\/commands(\.ts$|\/)/.test(file) && !file.includes("/rbac/"))).toEqual(
+    [],
+  );
 });
 
 test("pure code is synchronous and does not use the clock, random numbers or I/O", () => {
@@ -196,6 +204,18 @@ function listImports(file: string, text: string): string[] {
   const found = [...text.matchAll(/(?:from|import\()\s*"(\.[^"]+)"/g)];
   const targets = found.map((match) => relative(root, join(root, dirname(file), match[1] ?? "")));
   return targets.filter((target) => target !== "package.json"); // package.json is imported only for the version.
+}
+
+/** Returns the given files and all files that they import, directly or indirectly. */
+function listLoadedFiles(entryPoints: readonly string[], imports: "static" | "all"): readonly string[] {
+  const loaded = new Set(entryPoints);
+  // The loop also visits the files that it adds to the set.
+  for (const file of loaded) {
+    const text = withoutTypeImports(read(file) ?? "");
+    for (const target of listImports(file, imports === "all" ? text : text.replaceAll("import(", "")))
+      loaded.add(target);
+  }
+  return [...loaded];
 }
 
 function isInModel(target: string): boolean {

@@ -7,12 +7,12 @@ import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import { requireRole } from "../authz/rbac/routes.ts";
-import { features } from "../features/registry.ts";
+import { features, loadManagerFeatures } from "../features/registry.ts";
 import { withAuthorization } from "./authz/authorize-route.ts";
 import { DeniedRequestRecorder, deniedRequestsRoute } from "./authz/denied-requests.ts";
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, NodeBackend } from "./backend.ts";
 import type { ApiLog, ApiResponse, Call, ClusterRoute } from "./call.ts";
-import { clusterBackupRoutes, localBackupRoutes } from "./cluster-backup/routes.ts";
+import { localBackupRoutes } from "./cluster-backup/routes.ts";
 import { decodeForwardedCall, encodeForwardedCall } from "./compat/forwarded-call.ts";
 import { doctorRoutes } from "./doctor/route.ts";
 import { createEngine } from "./engine/engine.ts";
@@ -24,7 +24,7 @@ import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
 import { type ApiSocket, type Authenticator, createApiServer } from "./http/server.ts";
 import type { LocalContext, LocalRoute } from "./local-route.ts";
 import { localLogRoutes } from "./logs/follow.ts";
-import { portForwardRoute, portForwardTargetRoute } from "./port-forward/routes.ts";
+import { portForwardRoute } from "./port-forward/routes.ts";
 import { containerRoutes } from "./routes/container/create.ts";
 import { containerViewRoutes } from "./routes/container/inspect.ts";
 import { lifecycleRoutes } from "./routes/container/lifecycle.ts";
@@ -43,12 +43,10 @@ import { auditRoutes } from "./routes/skein/audit.ts";
 import { clusterVolumeRoutes } from "./routes/skein/cluster-volume.ts";
 import { explainRoutes, operationRoutes } from "./routes/skein/explain.ts";
 import { hostPathRoutes } from "./routes/skein/host-path.ts";
-import { joinTokenRoutes } from "./routes/skein/join-token.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
 import { metricsRoutes } from "./routes/skein/metrics.ts";
 import { outageRoutes } from "./routes/skein/outage.ts";
 import { rebalanceRoutes } from "./routes/skein/rebalance.ts";
-import { serviceActionRoutes } from "./routes/skein/service-action.ts";
 import { serviceHistoryRoutes } from "./routes/skein/service-history.ts";
 import { statusRoutes } from "./routes/skein/status.ts";
 import { clusterSwarmRoutes, localSwarmRoutes } from "./routes/swarm.ts";
@@ -92,33 +90,32 @@ export function createApi(options: ApiOptions): Api {
   const { node, log, clock, random = realRandom } = options;
   const clusterRoutes = createClusterRoutes({ clock, random });
   const localRoutes = withClusterStats(createLocalRoutes({ clock, log }), clock);
-  const matchClusterRoute = createMatcher<ClusterRoute>([
-    ...clusterRoutes,
-    deniedRequestsRoute,
-    portForwardTargetRoute,
-    ...features.flatMap(({ internalRoutes = [] }) => internalRoutes),
-  ]);
+  const findClusterRoute = createRouteFinder([...clusterRoutes, deniedRequestsRoute]);
   const matchLocalRoute = createMatcher<LocalRoute>(localRoutes);
   const baseContext = {
     node,
     engine: createEngine(() => connect(options.engineSocket)),
     version: options.version,
-    cluster: (call: Call) => runClusterRoute(node, matchClusterRoute, call),
+    cluster: (call: Call) => runClusterRoute(node, findClusterRoute, call),
   };
   const context: LocalContext = { ...baseContext, engines: new EngineRouter(baseContext) };
   const serve = async (call: Call): Promise<ApiResponse> => {
     const localMatch = matchLocalRoute(call.method, call.path);
-    requireRole(call.caller, (localMatch ?? matchClusterRoute(call.method, call.path))?.route, call);
+    requireRole(call.caller, (localMatch ?? (await findClusterRoute(call.method, call.path)))?.route, call);
     if (localMatch === undefined) return context.cluster(call);
-    // Forward the request to the managers if it has an idempotency key and gets NOT_FOUND locally. The request may be a
-    // retry whose first attempt already removed the object. The managers have stored the result of that attempt.
-    const canRetryOnCluster = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
-    const ignoredCodes: readonly ErrorCode[] = canRetryOnCluster ? ["NOT_FOUND"] : [];
     const restrictedContext = { ...context, engine: context.engines.getLocalEngine(call.caller) };
-    const response = await ignoreErrors(ignoredCodes, () =>
-      localMatch.route.handle(restrictedContext, { ...call, params: localMatch.params }),
-    );
-    return response ?? context.cluster(call);
+    try {
+      return (
+        (await localMatch.route.handle(restrictedContext, { ...call, params: localMatch.params })) ??
+        context.cluster(call)
+      );
+    } catch (error) {
+      // Forward the request to the managers if it has an idempotency key and gets NOT_FOUND locally. The request may be
+      // a retry whose first attempt already removed the object. The managers have stored the result of that attempt.
+      const mayBeRetry = error instanceof SkeinError && error.code === "NOT_FOUND" && hasIdempotencyKey(call);
+      if (!mayBeRetry || (await findClusterRoute(call.method, call.path)) === undefined) throw error;
+      return context.cluster(call);
+    }
   };
   const deniedRequests = new DeniedRequestRecorder(context.cluster, log);
   const server = createApiServer({
@@ -126,12 +123,16 @@ export function createApi(options: ApiOptions): Api {
     deniedRequests,
     engines: context.engines,
     log,
-    routes: [...localRoutes, ...clusterRoutes],
+    routes: [...localRoutes, ...clusterRoutes.filter(({ isInternal }) => isInternal !== true)],
+    hasCommandRoute: async (method, path) => {
+      const match = await findClusterRoute(method, path);
+      return match !== undefined && match.route.isInternal !== true;
+    },
   });
   return {
     listen: (socket, authenticate = authenticateAsRoot) => server.listen(socket, authenticate),
     close: () => server.close(),
-    handle: (request, signal) => serveForwardedRequest({ node, matchRoute: matchClusterRoute, log, request, signal }),
+    handle: (request, signal) => serveForwardedRequest({ node, findRoute: findClusterRoute, log, request, signal }),
   };
 }
 
@@ -162,15 +163,13 @@ export function createLocalRoutes({ clock, log }: Pick<ApiOptions, "clock" | "lo
   ];
 }
 
-/** Returns the routes that the swarm's managers serve. */
+/** Returns the routes that the swarm's managers serve, except for the routes of commands. */
 export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions, "clock" | "random">>): ClusterRoute[] {
   return [
     ...clusterSwarmRoutes(),
     ...clusterUnlockRoutes(),
-    ...clusterBackupRoutes(),
     ...nodeRoutes(),
-    ...serviceRoutes(random),
-    ...serviceActionRoutes(),
+    ...serviceRoutes(),
     ...serviceHistoryRoutes(),
     ...auditRoutes(),
     ...rebalanceRoutes(),
@@ -186,17 +185,32 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...infoRoutes(),
     ...eventRoutes(clock),
     ...accessRoutes(),
-    ...joinTokenRoutes(),
     ...features.flatMap((feature) => feature.createRoutes?.() ?? []),
   ];
 }
 
-async function runClusterRoute(
-  node: NodeBackend,
-  matchRoute: RouteMatcher<ClusterRoute>,
-  call: Call,
-): Promise<ApiResponse> {
-  const match = matchRoute(call.method, call.path);
+/** Imports the command definitions, which a manager has already loaded, and returns their routes. */
+export async function loadCommandRoutes(): Promise<readonly ClusterRoute[]> {
+  const { listCommandRoutes } = await import("../control/commands/table.ts");
+  return listCommandRoutes(await loadManagerFeatures());
+}
+
+type RouteFinder = (method: string, path: string) => Promise<ReturnType<RouteMatcher<ClusterRoute>>>;
+
+/** Loads the routes of commands only if none of `routes` matches, so that an idle worker does not load them. */
+function createRouteFinder(routes: readonly ClusterRoute[]): RouteFinder {
+  const matchRoute = createMatcher(routes);
+  let matchCommandRoute: RouteMatcher<ClusterRoute> | undefined;
+  return async (method, path) => {
+    const match = matchRoute(method, path);
+    if (match !== undefined) return match;
+    matchCommandRoute ??= createMatcher(await loadCommandRoutes());
+    return matchCommandRoute(method, path);
+  };
+}
+
+async function runClusterRoute(node: NodeBackend, findRoute: RouteFinder, call: Call): Promise<ApiResponse> {
+  const match = await findRoute(call.method, call.path);
   if (match === undefined) return pageNotFound;
   const route = withIdempotency(withAuthorization(match.route), call);
   return await withTimeout(times.requestMs, call.signal, async (within) => {
@@ -275,7 +289,7 @@ const leaderLostCodes: readonly ErrorCode[] = ["NO_LEADER", "OUTCOME_UNKNOWN"];
 
 interface ForwardedCallOptions {
   readonly node: NodeBackend;
-  readonly matchRoute: RouteMatcher<ClusterRoute>;
+  readonly findRoute: RouteFinder;
   readonly log: ApiLog;
   readonly request: ForwardedRequest;
   readonly signal: AbortSignal | undefined;
@@ -283,7 +297,7 @@ interface ForwardedCallOptions {
 
 async function serveForwardedRequest({
   node,
-  matchRoute,
+  findRoute,
   log,
   request,
   signal,
@@ -292,7 +306,7 @@ async function serveForwardedRequest({
   const combinedSignal = signal === undefined ? cancellation.signal : AbortSignal.any([signal, cancellation.signal]);
   const serveAsLeader = async (): Promise<ApiResponse> => {
     const call = decodeForwardedCall(request, combinedSignal);
-    const match = matchRoute(call.method, call.path);
+    const match = await findRoute(call.method, call.path);
     if (match === undefined) return pageNotFound;
     const matchedCall = { ...call, params: match.params };
     const route = withIdempotency(withAuthorization(match.route), matchedCall);

@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { AccessRole, Caller } from "../../model/cluster/access.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
 import type { ManagerBackend, NodeBackend, ReadBackend } from "./backend.ts";
 
 /** A fully received and parsed HTTP request for one of Skein's routes. */
@@ -50,6 +51,13 @@ export interface ClusterRoute {
    * commands.
    */
   readonly isRepeatable?: boolean;
+  /** Set if only managers call the route. It is then not served on any socket. */
+  readonly isInternal?: boolean;
+  /**
+   * Builds the response to a retry with the same idempotency key from the stored result of the first attempt. The
+   * default is status 200, with the warnings unless the method is DELETE.
+   */
+  readonly replay?: (result: CommandResult) => ApiResponse;
   handle(manager: ManagerBackend, call: Call): Promise<ApiResponse>;
   /** Set for read-only routes. A follower can run this handler without forwarding the request to the leader. */
   readonly read?: ReadHandler;

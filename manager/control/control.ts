@@ -1,11 +1,10 @@
-import { assertPresent } from "../../base/assert.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { recordChange, recordDeniedRequests, recordRejection } from "./audit/record.ts";
 import { authorizeCommand, authorizeEffects } from "./authorize.ts";
-import { coreCommands } from "./commands.ts";
+import { getDefinition } from "./commands/table.ts";
 import type { Context } from "./context.ts";
-import type { AuditRule, CommandDefinition, CommandTable } from "./definition.ts";
+import type { AuditRule } from "./definition.ts";
 import { applyOnce } from "./idempotency.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 
@@ -33,13 +32,6 @@ function executeAndAudit(draft: Draft, command: Command, context: Context): Comm
   enforceSizeLimits(draft, command);
   recordChange(draft, command, getAuditRule(command, context), { result, context });
   return result;
-}
-
-export function getDefinition({ kind }: Command, { features }: Pick<Context, "features">): CommandDefinition<Command> {
-  const tables: readonly Partial<CommandTable<Command>>[] = [coreCommands, ...features.map(({ commands }) => commands)];
-  const definition = tables.find((table) => Object.hasOwn(table, kind))?.[kind];
-  // The cast is safe because the definition is called only with commands of its own kind.
-  return assertPresent(definition, `the definition of command ${kind}`) as CommandDefinition<Command>;
 }
 
 function getAuditRule(command: Command, context: Context): AuditRule<Command> | undefined {

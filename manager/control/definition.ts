@@ -1,12 +1,15 @@
 import type { Caller } from "../../model/cluster/access.ts";
-import type { CommandEnvelope, CommandResult } from "../../model/cluster/command.ts";
+import type { CommandEnvelope, CommandResult, CoreCommand } from "../../model/cluster/command.ts";
 import type { Rows, TableName, View } from "../../model/cluster/view.ts";
+import type { CommandRoute } from "../api/command-route.ts";
 import type { ClusterViews } from "../authz/rbac/visible-view.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 
-/** Everything that the leader needs in order to execute one kind of command. */
+/** Everything about one kind of command, from the HTTP request to the changed rows. */
 export interface CommandDefinition<Input> {
+  /** Absent if only controllers, nodes or the routes of other commands submit this command. */
+  readonly routes?: readonly CommandRoute<Input>[];
   /**
    * "admin" denies the command to every restricted caller. A function throws unless the deployer may use the command on
    * the objects that it names. `authorizeServiceChange` then checks what the command did.
@@ -44,3 +47,8 @@ export interface RowChange<Table extends TableName = TableName> {
   readonly before: Rows[Table] | undefined;
   readonly after: Rows[Table] | undefined;
 }
+
+/** The commands that record denied requests have no definition, because they are part of the audit log itself. */
+export type CoreCommandTable = CommandTable<
+  Exclude<CoreCommand, { readonly kind: "noteRefusal" | "noteRefusedRequests" }>
+>;

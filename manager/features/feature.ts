@@ -22,10 +22,9 @@ import type { Draft } from "../store/draft.ts";
 export interface Feature {
   /** Imports the part that only managers need, if there is such a part. */
   readonly loadManager?: () => Promise<{ readonly managerFeature: ManagerFeature }>;
+  /** Routes that submit no command. The route of a command is part of its definition. */
   readonly createRoutes?: () => readonly ClusterRoute[];
   readonly createLocalRoutes?: () => readonly LocalRoute[];
-  /** Routes that only managers call. */
-  readonly internalRoutes?: readonly ClusterRoute[];
   /** Returns warnings for the response to a request that creates or updates a service. */
   readonly getSpecWarnings?: (spec: ServiceSpec) => readonly string[];
   /** Returns additional fields for `skein service explain`. */

@@ -4,12 +4,15 @@ import { realClock, realRandom } from "../../base/io/real.ts";
 import { createClusterRoutes, createLocalRoutes } from "../../manager/api/api.ts";
 import { root } from "./code-blocks.ts";
 
-test("the API reference lists exactly the /skein/v1 routes, each with its minimum role", () => {
+test("the API reference lists exactly the /skein/v1 routes, each with its minimum role", async () => {
   const log = { warn: () => undefined, error: () => undefined };
   const routes = [
     ...createLocalRoutes({ clock: realClock, log }),
     ...createClusterRoutes({ clock: realClock, random: realRandom }),
-  ].filter(({ path }) => path.startsWith("/skein/v1/"));
+    ...(await loadCommandRoutes()),
+  ]
+    .filter((route) => !("isInternal" in route))
+    .filter(({ path }) => path.startsWith("/skein/v1/"));
   const served = routes.map((route) => `${route.method} ${route.path.replace(/:(\w+)/g, "{$1}")} ${route.role}`);
   const page = readFileSync(`${root}/docs/reference/api.md`, "utf8");
   const documented = [...page.matchAll(/^\| `([A-Z]+ \/\S+)` +\| `(\w+)`/gm)].map(

@@ -23,6 +23,7 @@ export const deniedRequestsRoute: ClusterRoute = {
   method: "POST",
   path: "/skein/v1/audit/refusals",
   role: "admin",
+  isInternal: true,
   handle: async (manager, call): Promise<ApiResponse> => {
     const requests = readJson(call) as readonly DeniedRequest[]; // The cast is safe because a manager wrote the body.
     await manager.submit({ kind: "noteRefusedRequests", requests }, call.signal);

@@ -105,12 +105,15 @@ beforeAll(async () => {
 });
 afterAll(() => endpoint.stop());
 
-test("the role table lists every Skein and Docker route, and no other routes", () => {
+test("the role table lists every Skein and Docker route, and no other routes", async () => {
   const log = { warn: () => undefined, error: () => undefined };
   const skeinRoutes = [
     ...createLocalRoutes({ clock: realClock, log }),
     ...createClusterRoutes({ clock: realClock, random: realRandom }),
-  ].map(({ method, path }) => `${method} ${path.replace(/:\w+/g, "{}").replace("*", "{}/json")}`);
+    ...(await loadCommandRoutes()),
+  ]
+    .filter((route) => !("isInternal" in route))
+    .map(({ method, path }) => `${method} ${path.replace(/:\w+/g, "{}").replace("*", "{}/json")}`);
   const docker = dockerRoutes.map((route) => route.replace(/\{\w+\}/g, "{}"));
   expect(table.map(({ route }) => route).sort()).toEqual([...new Set([...skeinRoutes, ...docker])].sort());
 });

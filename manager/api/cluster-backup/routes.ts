@@ -6,17 +6,10 @@ import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import type { ManagerBackend } from "../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
+import { type ApiResponse, type Call, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
-
-export function clusterBackupRoutes(): readonly ClusterRoute[] {
-  return [
-    { method: "GET", path: "/skein/v1/backup", role: "admin", streams: true, handle: backUp },
-    { method: "POST", path: "/skein/v1/resume", role: "admin", handle: resumeSchedules },
-  ];
-}
 
 export function localBackupRoutes(): readonly LocalRoute[] {
   return [
@@ -26,7 +19,7 @@ export function localBackupRoutes(): readonly LocalRoute[] {
 }
 
 /** The leader encrypts the backup, so that the cluster's keys never leave it in plaintext. */
-async function backUp(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+export async function streamBackup(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
   // Imported on first use, because the cryptography library would increase the memory usage of every idle node.
   const { backupFormat, createEncrypter: encrypterFor } = await import("./archive.ts");
   const recipients = query.getAll("recipient");
@@ -53,11 +46,6 @@ async function restore({ node }: LocalContext, { upload, query, headers, signal 
   };
   const { openBackup } = await import("./archive.ts");
   return json(200, await node.restore({ ...settings, ...(await openBackup(upload, keys)) }, signal));
-}
-
-async function resumeSchedules(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
-  const { warnings } = await manager.submit({ kind: "resumeSchedules" }, signal);
-  return json(200, { Warnings: warnings });
 }
 
 const reconnectBody = objectSchema<{ readonly RemoteAddr: string }>(

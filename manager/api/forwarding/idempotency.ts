@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
-import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getStoredResult, type IdempotencyKey } from "../../../model/cluster/idempotency.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
+import type { Call, ClusterRoute } from "../call.ts";
+import { respondOk, respondWithWarnings } from "../command-route.ts";
 import { withSubmit } from "./presumed-leader.ts";
 
 /**
@@ -60,7 +60,8 @@ export function withIdempotency(route: ClusterRoute, call: Call): ClusterRoute {
       // Check for a stored result before the route looks up its target object, because the first attempt may have
       // removed that object.
       const stored = getStoredResult(key, manager.view().keyedChange(key.id));
-      if (stored !== undefined) return rebuildResponse(route, stored);
+      if (stored !== undefined)
+        return (route.replay ?? (route.method === "DELETE" ? respondOk : respondWithWarnings))(stored);
       const managerWithKey = withSubmit(manager, (command, signal) => manager.submit({ ...command, key }, signal));
       return await route.handle(managerWithKey, matched);
     },
@@ -85,23 +86,4 @@ function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
 function hashRequest({ method, url, headers, body }: ClientRequest): string {
   const head = JSON.stringify([headers[keyHeader], method, url]);
   return createHash("sha256").update(head).update(body).digest("base64url").slice(0, 22);
-}
-
-/** Reconstructs the response to the first attempt from the route and the command's stored result. */
-function rebuildResponse({ method, path }: ClusterRoute, { id, warnings }: CommandResult): ApiResponse {
-  const noun = path.split("/")[1] ?? "";
-  const isSecretOrConfig = noun === "secrets" || noun === "configs";
-  const reportedWarnings = warnings.length === 0 ? null : warnings;
-  if (path === "/skein/v1/images") return json(200, { Untagged: [] });
-  if (path === "/skein/v1/services/:id/run") return json(201, { ID: id });
-  if (method === "DELETE") return empty(isSecretOrConfig || noun === "networks" ? 204 : 200);
-  if (/^\/skein\/.*\/:id\/(backup|verify|restore|recover)$/.test(path))
-    return json(200, { Runs: id?.split(",") ?? [], Warnings: warnings });
-  if (path.startsWith("/skein/v1/backups/")) return json(200, { Warnings: warnings });
-  if (path === "/networks/create") return json(201, { Id: id, Warning: warnings.join("; ") });
-  if (path.endsWith("/create"))
-    return json(201, isSecretOrConfig ? { ID: id } : { ID: id, Warnings: reportedWarnings });
-  return isSecretOrConfig || noun === "nodes" || noun === "swarm"
-    ? empty(200)
-    : json(200, { Warnings: reportedWarnings });
 }

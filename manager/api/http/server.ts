@@ -31,6 +31,8 @@ interface ApiServerOptions {
   readonly deniedRequests: DeniedRequestRecorder;
   readonly log: ApiLog;
   readonly routes: readonly RoutePattern[];
+  /** Called if none of `routes` matches. The routes of commands are not listed, because they are loaded on demand. */
+  readonly hasCommandRoute: (method: string, path: string) => Promise<boolean>;
 }
 interface RoutePattern {
   readonly method: string;
@@ -262,7 +264,7 @@ const remoteServerOptions = {
 
 function registerRoutes(
   app: FastifyInstance,
-  { routes, serve, deniedRequests, log }: ApiServerOptions,
+  { routes, hasCommandRoute, serve, deniedRequests, log }: ApiServerOptions,
   authenticate: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
@@ -276,6 +278,7 @@ function registerRoutes(
     const cancellation = new AbortController();
     const abort = (): void => cancellation.abort(clientDisconnectedError);
     reply.raw.once("close", abort);
+    if (reply.raw.destroyed) abort(); // The client disconnected while the routes of commands were loading.
     const incoming = { request, caller: authenticate(request.raw), signal: cancellation.signal };
     const response = await dispatchRequest(incoming, serve).catch((error: unknown) => {
       deniedRequests.record(incoming.caller, request, error);
@@ -287,6 +290,14 @@ function registerRoutes(
   };
   const patterns = new Map(routes.map((route) => [`${route.method} ${route.path}`, route]));
   for (const { method, path } of patterns.values()) app.route({ method, url: path, handler });
+  app.route({
+    method: ["GET", "POST", "PUT", "DELETE"],
+    url: "/*",
+    handler: async (request, reply) => {
+      if (await hasCommandRoute(request.method, splitUrl(request.url).path)) await handler(request, reply);
+      else write(request, reply, pageNotFound);
+    },
+  });
   app.setNotFoundHandler((request, reply) => write(request, reply, pageNotFound));
   app.setErrorHandler((error, request, reply) =>
     write(request, reply, toErrorResponse(toDockerError(error, request), log)),

@@ -9,7 +9,7 @@ import {
   portForwardChannel,
 } from "../../../model/network/port-forward.ts";
 import type { ManagerBackend } from "../backend.ts";
-import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
+import { type ApiResponse, bufferResponse, type Call, empty, json } from "../call.ts";
 import { findByIdOrName } from "../find.ts";
 import { toInternalCall } from "../forwarding/internal-call.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
@@ -24,14 +24,6 @@ export const portForwardRoute: LocalRoute = {
   role: "deploy",
   canUpgrade: true,
   handle: forwardPort,
-};
-
-/** An internal route for managers. It authorizes and audits the connection, and selects the task. */
-export const portForwardTargetRoute: ClusterRoute = {
-  method: "POST",
-  path: "/skein/v1/services/:id/port-forward/target",
-  role: "admin",
-  handle: selectTarget,
 };
 
 /** Forwards a port. If the request has no Upgrade header, this only checks whether a connection would be allowed. */
@@ -55,7 +47,8 @@ async function forwardPort(context: LocalContext, call: Call): Promise<ApiRespon
   }
 }
 
-async function selectTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+/** Authorizes and audits the connection on the leader, and selects the task. */
+export async function selectForwardTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const view = manager.view();
   const port = parsePort(call);
   const replica = parseNumber(call, "replica", Number.MAX_SAFE_INTEGER, "a replica number such as 1");

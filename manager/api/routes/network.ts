@@ -1,16 +1,13 @@
 import type { Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
-import type * as answer from "../../../model/api/responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
-import { parseNetworkSpec, validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { flag, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { isLive } from "../../../model/task/task.ts";
-import type { ManagerBackend, ReadBackend } from "../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json, readBody, readRoute } from "../call.ts";
-import { requireCreatedId } from "../convert/meta.ts";
+import type { ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readBody, readRoute } from "../call.ts";
 import { convertNetwork } from "../convert/network.ts";
 import {
   type Filters,
@@ -45,12 +42,7 @@ import { connectRoutes } from "./container/connect.ts";
 
 /** Routes for swarm networks, served by the managers. */
 export function clusterNetworkRoutes(): readonly ClusterRoute[] {
-  return [
-    readRoute("/networks", "view", listNetworks),
-    { method: "POST", path: "/networks/create", role: "deploy", handle: createNetwork },
-    readRoute("/networks/:id", "view", getNetwork),
-    { method: "DELETE", path: "/networks/:id", role: "deploy", handle: removeNetwork },
-  ];
+  return [readRoute("/networks", "view", listNetworks), readRoute("/networks/:id", "view", getNetwork)];
 }
 
 /** Routes that combine swarm networks with the local engine's networks. */
@@ -133,14 +125,6 @@ function findUsedNetworks(view: View): Set<string> {
   return new Set([...requested.map(({ Target }) => Target), ...taskAttachments.map(({ networkId }) => networkId)]);
 }
 
-async function createNetwork(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const spec = parseNetworkSpec(readJson(call));
-  validateNetworkSpec(spec);
-  const { id, warnings } = await manager.submit({ kind: "createNetwork", spec }, call.signal);
-  const created: answer.NetworkCreateResponse = { Id: requireCreatedId(id), Warning: warnings.join("; ") };
-  return json(201, created);
-}
-
 async function getNetwork(manager: ReadBackend, { params, query, minor }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const key = params["id"] ?? "";
@@ -155,17 +139,6 @@ async function getNetwork(manager: ReadBackend, { params, query, minor }: Call):
     ...(minor >= 52 && { Status: getNetworkStatus(view, network) }),
     ...(parseStrictBoolean(query, "verbose") && getVerboseDetails(view, network)),
   });
-}
-
-async function removeNetwork(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const network = findNetwork(manager.view(), params["id"] ?? "");
-  if (network.kind === "predefined") {
-    throw new SkeinError("FORBIDDEN", {
-      reason: `${network.spec.Name} is a pre-defined network and cannot be removed`,
-    });
-  }
-  await manager.submit({ kind: "removeNetwork", id: network.id }, signal);
-  return empty(204);
 }
 
 function withoutTrailingSlash(call: Call): Call {

@@ -1,19 +1,13 @@
-import type * as answer from "../../../model/api/responses.ts";
-import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
-import type { Config, Secret, SecretOrConfigSpec } from "../../../model/service/secret.ts";
+import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { ReadBackend } from "../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
-import { requireCreatedId } from "../convert/meta.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { convertConfig, convertSecret } from "../convert/secret-config.ts";
 import { type Filters, hasLabels, readFilters } from "../filters.ts";
-import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
-import { parseObjectVersion } from "../http/query.ts";
 import { findConfig, findSecret } from "../rows.ts";
 
-/** Secrets and configs each have the same five routes. */
+/** Secrets and configs each have the same routes. */
 export function secretAndConfigRoutes(): readonly ClusterRoute[] {
   return [...createRoutes(secrets), ...createRoutes(configs)];
 }
@@ -24,9 +18,6 @@ interface ObjectKind<Row extends Secret | Config> {
   rows(view: View): Iterable<Row>;
   find(view: View, key: string): Row;
   convert(row: Row): unknown;
-  create(spec: SecretOrConfigSpec): Command;
-  update(row: Row, version: number, spec: SecretOrConfigSpec): Command;
-  remove(row: Row): Command;
 }
 
 const secrets: ObjectKind<Secret> = {
@@ -35,9 +26,6 @@ const secrets: ObjectKind<Secret> = {
   rows: (view) => view.secrets(),
   find: findSecret,
   convert: convertSecret,
-  create: (spec) => ({ kind: "createSecret", spec }),
-  update: ({ id }, version, spec) => ({ kind: "updateSecret", id, version, spec }),
-  remove: ({ id }) => ({ kind: "removeSecret", id }),
 };
 
 const configs: ObjectKind<Config> = {
@@ -46,9 +34,6 @@ const configs: ObjectKind<Config> = {
   rows: (view) => view.configs(),
   find: findConfig,
   convert: convertConfig,
-  create: (spec) => ({ kind: "createConfig", spec }),
-  update: ({ id }, version, spec) => ({ kind: "updateConfig", id, version, spec }),
-  remove: ({ id }) => ({ kind: "removeConfig", id }),
 };
 
 function createRoutes<Row extends Secret | Config>(kind: ObjectKind<Row>): readonly ClusterRoute[] {
@@ -56,39 +41,7 @@ function createRoutes<Row extends Secret | Config>(kind: ObjectKind<Row>): reado
   const find = (manager: ReadBackend, call: Call): Row => kind.find(manager.view(), call.params["id"] ?? "");
   return [
     readRoute(base, "view", async (rows, call) => list(kind, rows, call)),
-    {
-      method: "POST",
-      path: `${base}/create`,
-      role: "deploy",
-      async handle(manager, call) {
-        const spec = parseSecretOrConfigSpec(readJson(call));
-        validateSecretOrConfigSpec(kind.noun, spec);
-        const { id } = await manager.submit(kind.create(spec), call.signal);
-        const created: answer.CreateResponse = { ID: requireCreatedId(id) };
-        return json(201, created);
-      },
-    },
     readRoute(`${base}/:id`, "view", async (rows, call) => json(200, kind.convert(find(rows, call)))),
-    {
-      method: "POST",
-      path: `${base}/:id/update`,
-      role: "deploy",
-      async handle(manager, call) {
-        const version = parseObjectVersion(call.query, kind.noun);
-        const spec = parseSecretOrConfigSpec(readJson(call));
-        await manager.submit(kind.update(find(manager, call), version, spec), call.signal);
-        return empty(200);
-      },
-    },
-    {
-      method: "DELETE",
-      path: `${base}/:id`,
-      role: "deploy",
-      async handle(manager, call) {
-        await manager.submit(kind.remove(find(manager, call)), call.signal);
-        return empty(204);
-      },
-    },
   ];
 }
 

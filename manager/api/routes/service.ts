@@ -1,6 +1,6 @@
 import type { Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
-import type * as answer from "../../../model/api/responses.ts";
+import { realRandom } from "../../../base/io/real.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
@@ -10,9 +10,10 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { features } from "../../features/registry.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
+import { respondCreated } from "../command-route.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
-import { convertWarnings, requireCreatedId } from "../convert/meta.ts";
+import { convertWarnings } from "../convert/meta.ts";
 import { convertRuns } from "../convert/runs.ts";
 import { convertService } from "../convert/service.ts";
 import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
@@ -24,18 +25,10 @@ import { getIgnoredPushedImageWarnings, pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
 
-export function serviceRoutes(random: Random): readonly ClusterRoute[] {
+export function serviceRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/services", "view", listServices),
-    {
-      method: "POST",
-      path: "/services/create",
-      role: "deploy",
-      handle: (manager, call) => createService(manager, call, random),
-    },
     readRoute("/services/:id", "view", getService),
-    { method: "POST", path: "/services/:id/update", role: "deploy", handle: updateService },
-    { method: "DELETE", path: "/services/:id", role: "deploy", handle: removeService },
     readRoute("/skein/v1/services/:id/runs", "view", listRuns),
   ];
 }
@@ -61,9 +54,9 @@ function matches(service: Service, filters: Filters): boolean {
   );
 }
 
-async function createService(manager: ManagerBackend, call: Call, random: Random): Promise<ApiResponse> {
+export async function handleCreateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const parsedSpec = parseSpec(call);
-  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(random) } : parsedSpec;
+  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(realRandom) } : parsedSpec;
   validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
@@ -73,9 +66,7 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
     ...auth,
     ...parseOverwrite(call),
   } as const;
-  const { id, warnings } = withSpecWarnings(manager, spec, await manager.submit(command, call.signal));
-  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
-  return json(201, created);
+  return respondCreated(withSpecWarnings(manager, spec, await manager.submit(command, call.signal)));
 }
 
 function withSpecWarnings(manager: ReadBackend, spec: ServiceSpec, result: CommandResult): CommandResult {
@@ -93,7 +84,7 @@ async function getService(manager: ReadBackend, { params, query }: Call): Promis
   return json(200, convertService(service, { insertDefaults, wasLastUpdateNoOp: manager.wasLastUpdateNoOp(service) }));
 }
 
-async function updateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function handleUpdateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const version = parseObjectVersion(call.query, "service");
   const registryAuthFrom = parseEnumParameter(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
   const rollback = parseEnumParameter(call.query, "rollback", ["none", "previous"]) === "previous";
@@ -148,12 +139,6 @@ function formatNoOpWarning({ spec }: Service): string {
     `this update does not change service ${spec.Name}. A removal flag may have matched nothing: ` +
     "the docker CLI matches secrets and configs by name, not by ID"
   );
-}
-
-async function removeService(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const { id } = findService(manager.view(), params["id"] ?? "");
-  await manager.submit({ kind: "removeService", id }, signal);
-  return empty(200);
 }
 
 async function listRuns(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {

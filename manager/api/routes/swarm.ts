@@ -22,10 +22,7 @@ export function localSwarmRoutes(): readonly LocalRoute[] {
 }
 
 export function clusterSwarmRoutes(): readonly ClusterRoute[] {
-  return [
-    readRoute("/swarm", "view", getSwarm),
-    { method: "POST", path: "/swarm/update", role: "admin", handle: updateSwarm },
-  ];
+  return [readRoute("/swarm", "view", getSwarm)];
 }
 
 /**
@@ -62,7 +59,7 @@ async function getSwarm(manager: ReadBackend): Promise<ApiResponse> {
   return json(200, convertSwarm(getCluster(view), view.nodes()));
 }
 
-async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const version = parseObjectVersion(call.query, "swarm");
   const shouldRotateWorkerToken = parseStrictBoolean(call.query, "rotateWorkerToken");
   const shouldRotateManagerToken = parseStrictBoolean(call.query, "rotateManagerToken");

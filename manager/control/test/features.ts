@@ -3,7 +3,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { loadManagerFeatures } from "../../features/registry.ts";
 import { authorizeCommand } from "../authorize.ts";
-import { getDefinition } from "../control.ts";
+import { getDefinition } from "../commands/table.ts";
 
 export const managerFeatures = await loadManagerFeatures();
 

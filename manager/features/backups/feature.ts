@@ -1,6 +1,4 @@
 import type { Feature } from "../feature.ts";
-import { backupPruneRoutes } from "./api/prune-routes.ts";
-import { backupRunRoutes } from "./api/run-routes.ts";
 import { backupStatusRoutes } from "./api/status-routes.ts";
 import { backupTargetRoutes } from "./api/target-routes.ts";
 import { getBackupWarnings } from "./deploy-warnings.ts";
@@ -9,7 +7,7 @@ import { findClusterBackupProblems, findServiceBackupProblems } from "./problems
 /** Backups of volumes, and scheduled backups of the cluster state. */
 export const backups: Feature = {
   loadManager: () => import("./manager.ts"),
-  createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes(), ...backupRunRoutes(), ...backupPruneRoutes()],
+  createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes()],
   getSpecWarnings: getBackupWarnings,
   findServiceProblems: findServiceBackupProblems,
   findClusterProblems: (view, now) =>

@@ -1,5 +1,5 @@
 import type { Feature } from "../feature.ts";
-import { clusterImageRoutes, internalImageRoutes, localImageRoutes } from "./api/routes.ts";
+import { clusterImageRoutes, localImageRoutes } from "./api/routes.ts";
 import { findImageProblems } from "./problems.ts";
 
 /** The cluster's image store and registry cache. */
@@ -7,6 +7,5 @@ export const images: Feature = {
   loadManager: () => import("./manager.ts"),
   createRoutes: clusterImageRoutes,
   createLocalRoutes: localImageRoutes,
-  internalRoutes: internalImageRoutes,
   findClusterProblems: findImageProblems,
 };

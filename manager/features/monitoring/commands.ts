@@ -4,10 +4,12 @@ import { limits } from "../../../base/limit.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { respondCreated, respondNoContent, respondOk, respondWithWarnings } from "../../api/command-route.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { CommandTable } from "../../control/definition.ts";
 import type { Draft } from "../../store/draft.ts";
+import { findAlert, parseAlert } from "./api/alert-routes.ts";
 
 type AlertCommand =
   | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format" | "includesLogs"> }
@@ -26,11 +28,31 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<AlertCommand> = {
   addAlert: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/alerts",
+        role: "admin",
+        parse: (call) => ({ alert: parseAlert(call) }),
+        respond: respondCreated,
+        replay: respondWithWarnings,
+      },
+    ],
     access: "admin",
     audit: { table: "alert", action: "alert add", getSubject: ({ alert }) => getHost(alert) },
     apply: (draft, { alert }, context) => addAlert(draft, alert, context),
   },
   removeAlert: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/alerts/:id",
+        role: "admin",
+        parse: (call, rows) => ({ id: findAlert(rows, call).id }),
+        respond: respondNoContent,
+        replay: respondOk,
+      },
+    ],
     access: "admin",
     audit: { table: "alert", action: "alert rm", getSubject: ({ id }, row) => (row === undefined ? id : getHost(row)) },
     apply: (draft, { id }) => removeAlert(draft, id),

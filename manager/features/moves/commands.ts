@@ -19,6 +19,7 @@ import {
   type VolumeMove,
 } from "../../../model/volume/move.ts";
 import { getOldCopyRetentionMs } from "../../../model/volume/move-labels.ts";
+import { parseServiceId, respondOk } from "../../api/command-route.ts";
 import { requireOwnService, requireService } from "../../authz/rbac/commands.ts";
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
 import { describeTargetNode } from "../../control/audit/describe.ts";
@@ -40,6 +41,7 @@ import {
   locateSlotData,
   mayStopSlot,
 } from "../../volume/move-checks.ts";
+import { startMove } from "./api/routes.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
 
 declare module "../../../model/cluster/command.ts" {
@@ -50,11 +52,21 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<MoveCommand> = {
   moveService: {
+    routes: [{ method: "POST", path: "/skein/v1/services/:id/move", role: "deploy", handle: startMove }],
     access: ({ id }, caller, rows) => requireMovableVolumes(caller, requireService(rows, id), rows),
     audit: { table: "service", action: "service move", getDetails: describeTargetNode },
     apply: moveService,
   },
   cancelMove: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/services/:id/move",
+        role: "deploy",
+        parse: parseServiceId,
+        respond: respondOk,
+      },
+    ],
     access: requireOwnService,
     audit: { table: "service", action: "service move --cancel" },
     apply: cancelMove,

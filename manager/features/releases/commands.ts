@@ -10,6 +10,8 @@ import {
   withUpdateStatus,
 } from "../../../model/release/transitions.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { createActionRoute } from "../../api/command-route.ts";
+import { parseStrictBoolean } from "../../api/http/query.ts";
 import { requireOwnService } from "../../authz/rbac/commands.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/definition.ts";
@@ -40,6 +42,7 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<ReleaseCommand> = {
   promoteService: {
+    routes: [createActionRoute("promote", ({ query }) => ({ force: parseStrictBoolean(query, "force") }))],
     access: requireOwnService,
     audit: {
       table: "service",

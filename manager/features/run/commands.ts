@@ -11,6 +11,8 @@ import { getServingService } from "../../../model/release/hold.ts";
 import { applyRunRequest, buildRunTaskSpec, type RunRequest, runLeaseMs } from "../../../model/run/run.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
+import { json } from "../../api/call.ts";
+import { parseServiceId, respondOk } from "../../api/command-route.ts";
 import { requireOwnService, requireService, requireTaskPrivileges } from "../../authz/rbac/commands.ts";
 import { authorizeSpecContents } from "../../authz/rbac/service-spec.ts";
 import type { ClusterViews } from "../../authz/rbac/visible-view.ts";
@@ -22,6 +24,7 @@ import { withDefaults, withDesiredState } from "../../plan/apply-actions.ts";
 import { withAttachments } from "../../plan/place/allocate.ts";
 import { getTaskSpec } from "../../plan/reconcile/outdated.ts";
 import type { Draft } from "../../store/draft.ts";
+import { advanceSession, findRunTask, parseRunRequest } from "./api/routes.ts";
 
 interface CreateRun {
   readonly kind: "createRun";
@@ -51,6 +54,19 @@ const maxRunsPerService = 20;
 
 export const commands: CommandTable<RunCommand> = {
   createRun: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/run",
+        role: "deploy",
+        parse: (call, rows) => ({
+          request: parseRunRequest(call),
+          ...parseServiceId(call, rows),
+          user: call.caller.name,
+        }),
+        respond: ({ id }) => json(201, { ID: id }),
+      },
+    ],
     access: authorizeRun,
     audit: {
       table: "service",
@@ -66,8 +82,34 @@ export const commands: CommandTable<RunCommand> = {
     },
     apply: createRun,
   },
-  advanceRun: { access: requireOwnService, audit: "none", apply: advanceRun },
+  advanceRun: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/runs/:id/session",
+        role: "admin",
+        isInternal: true,
+        isRepeatable: true,
+        handle: advanceSession,
+      },
+    ],
+    access: requireOwnService,
+    audit: "none",
+    apply: advanceRun,
+  },
   cancelRun: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/runs/:id",
+        role: "deploy",
+        parse: (call, rows) => {
+          const task = findRunTask(rows, call);
+          return { id: task.serviceId, taskId: task.id };
+        },
+        respond: respondOk,
+      },
+    ],
     access: ({ id, taskId }, caller, rows) => {
       requireService(rows, id);
       requireTaskPrivileges(caller, taskId, rows.all);

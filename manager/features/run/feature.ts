@@ -1,10 +1,8 @@
 import type { Feature } from "../feature.ts";
-import { attachRoute, runRoutes, sessionRoute } from "./api/routes.ts";
+import { attachRoute } from "./api/routes.ts";
 
 /** One-off tasks (`skein service run`). The planner starts and stops them (`manager/plan/release/run-task.ts`). */
 export const run: Feature = {
   loadManager: () => import("./manager.ts"),
-  createRoutes: runRoutes,
   createLocalRoutes: () => [attachRoute],
-  internalRoutes: [sessionRoute],
 };

@@ -9,6 +9,7 @@ import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { CommandTable } from "../../control/definition.ts";
 import type { Draft } from "../../store/draft.ts";
+import { handleFailover } from "./api/routes.ts";
 import {
   type EndFailover,
   endFailover,
@@ -48,6 +49,7 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<StandbyCommand> = {
   startFailover: {
+    routes: [{ method: "POST", path: "/skein/v1/services/:id/failover", role: "deploy", handle: handleFailover }],
     access: ({ id }, caller, rows) => requireMovableVolumes(caller, requireService(rows, id), rows),
     audit: {
       table: "service",

@@ -20,7 +20,10 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-const routes = createClusterRoutes({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
+const routes = [
+  ...createClusterRoutes({ clock: realClock, random: realRandom }),
+  ...(await loadCommandRoutes()),
+].filter(({ method, isInternal }) => method === "GET" && isInternal !== true);
 const matchRoute = createMatcher(routes);
 
 /** An example request path for each route, using the IDs of the test objects. */

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
-import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../../../model/api/volume-responses.ts";
+import type { VolumeCopy, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
@@ -8,7 +8,7 @@ import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
-import type { ManagerBackend } from "../../backend.ts";
+import type { ManagerBackend, ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { formatRfc3339 } from "../../convert/meta.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
@@ -19,8 +19,6 @@ export function clusterVolumeRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/volumes", role: "view", handle: listVolumes },
     { method: "GET", path: "/skein/v1/volumes/:id", role: "view", handle: inspectVolume },
-    { method: "POST", path: "/skein/v1/volumes/:id/use", role: "admin", handle: selectVolumeCopy },
-    { method: "POST", path: "/skein/v1/volumes/:id/forget", role: "admin", handle: forgetVolume },
   ];
 }
 
@@ -50,17 +48,17 @@ async function inspectVolume(manager: ManagerBackend, { params, caller, signal }
   return json(200, details);
 }
 
-async function selectVolumeCopy(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+type CopyReference = Pick<Volume, "name" | "nodeId">;
+
+export function parseUseVolume(
+  { params, query }: Call,
+  rows: ReadBackend,
+): CopyReference & { readonly allowEmpty: boolean } {
   const allowEmpty = parseStrictBoolean(query, "empty");
-  const { id: nodeId } = findNode(manager.view(), requireNode(query));
-  const { warnings } = await manager.submit(
-    { kind: "useVolume", name: params["id"] ?? "", nodeId, allowEmpty },
-    signal,
-  );
-  return json(200, { Warnings: warnings } satisfies VolumeDecision);
+  return { name: params["id"] ?? "", nodeId: findNode(rows.view(), requireNode(query)).id, allowEmpty };
 }
 
-async function forgetVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+export function parseForgetVolume({ params, query }: Call, manager: ReadBackend): CopyReference {
   const name = params["id"] ?? "";
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
@@ -75,8 +73,7 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
     const reason = `several nodes named ${node} have volume ${name}: use a node id from "skein volume inspect ${name}"`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
-  const { warnings } = await manager.submit({ kind: "forgetVolume", name, nodeId: copy.nodeId }, signal);
-  return json(200, { Warnings: warnings } satisfies VolumeDecision);
+  return { name, nodeId: copy.nodeId };
 }
 
 function requireNode(query: URLSearchParams): string {
@@ -85,7 +82,7 @@ function requireNode(query: URLSearchParams): string {
   return node;
 }
 
-function requireCopies(manager: ManagerBackend, name: string): readonly Volume[] {
+function requireCopies(manager: ReadBackend, name: string): readonly Volume[] {
   const copies = listCopies(manager.view(), manager.now()).filter((copy) => copy.name === name);
   if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return copies;

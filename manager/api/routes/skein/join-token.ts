@@ -4,20 +4,10 @@ import type { JoinTokenResponse } from "../../../../model/api/responses.ts";
 import { parseNodeSpec } from "../../../../model/parse/node-spec.ts";
 import { deriveJoinToken } from "../../../ca/join-token.ts";
 import type { ManagerBackend } from "../../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { type ApiResponse, type Call, json } from "../../call.ts";
 import { requireCreatedId } from "../../convert/meta.ts";
 import { readJson } from "../../http/body.ts";
 import { asObject } from "../../json.ts";
-
-/**
- * Routes that create join tokens. The request is safe to retry. A retry creates a second token, but that is harmless,
- * because no client has received the first token.
- */
-export function joinTokenRoutes(): readonly ClusterRoute[] {
-  return [
-    { method: "POST", path: "/skein/v1/join-tokens", role: "admin", isRepeatable: true, handle: createJoinToken },
-  ];
-}
 
 const maxLifetimeSeconds = 10 * 365 * 86_400;
 /**
@@ -25,7 +15,7 @@ const maxLifetimeSeconds = 10 * 365 * 86_400;
  */
 const maxLabelBytes = 4096;
 
-async function createJoinToken(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function createJoinToken(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const { Role: role, Labels, ExpiresIn: seconds, ...rest } = asObject(readJson(call));
   // Reject unknown fields. Otherwise a misspelled ExpiresIn would create a token that never expires.
   const [unknownField] = Object.keys(rest);

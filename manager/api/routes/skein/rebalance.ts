@@ -2,19 +2,12 @@ import type * as answer from "../../../../model/api/responses.ts";
 import type { Move, RebalanceStatus } from "../../../../model/service/rebalance.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
-import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
+import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
 import { findService } from "../../rows.ts";
 
-/**
- * `/skein/v1/services/{id}/rebalance`: `GET` returns the planned moves and the last rebalance's status, and `POST`
- * starts a rebalance.
- */
+/** The route returns the planned moves and the last rebalance's status. */
 export function rebalanceRoutes(): readonly ClusterRoute[] {
-  const path = "/skein/v1/services/:id/rebalance";
-  return [
-    { method: "GET", path, role: "view", handle: getRebalance },
-    { method: "POST", path, role: "deploy", handle: postRebalance },
-  ];
+  return [{ method: "GET", path: "/skein/v1/services/:id/rebalance", role: "view", handle: getRebalance }];
 }
 
 async function getRebalance(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
@@ -22,12 +15,6 @@ async function getRebalance(manager: ManagerBackend, call: Call): Promise<ApiRes
   const { rebalance: status } = service;
   const moves = manager.moves(service.id).map(convertMove);
   return json(200, buildResponse<answer.Rebalance>({ Status: status && convertStatus(status), Moves: moves }));
-}
-
-async function postRebalance(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const { id } = findService(manager.view(), call.params["id"] ?? "");
-  const { warnings } = await manager.submit({ kind: "rebalanceService", id }, call.signal);
-  return json(200, convertWarnings(warnings));
 }
 
 function convertMove({ task, from, to }: Move): answer.Move {

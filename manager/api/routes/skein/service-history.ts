@@ -1,31 +1,18 @@
-import { SkeinError } from "../../../../base/error.ts";
 import type * as answer from "../../../../model/api/responses.ts";
 import { getCurrentRevision, listRevisions } from "../../../../model/service/revision.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { describeChanges } from "../../../../model/service/spec-change.ts";
-import type { ManagerBackend, ReadBackend } from "../../backend.ts";
+import type { ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../call.ts";
-import { convertWarnings, formatRfc3339 } from "../../convert/meta.ts";
+import { formatRfc3339 } from "../../convert/meta.ts";
 import { findService } from "../../rows.ts";
 
-/** `GET /skein/v1/services/{id}/history` and `POST /skein/v1/services/{id}/rollback?to=N`. */
 export function serviceHistoryRoutes(): readonly ClusterRoute[] {
-  return [
-    readRoute("/skein/v1/services/:id/history", "view", getHistory),
-    { method: "POST", path: "/skein/v1/services/:id/rollback", role: "deploy", handle: rollBack },
-  ];
+  return [readRoute("/skein/v1/services/:id/history", "view", getHistory)];
 }
 
 async function getHistory(manager: ReadBackend, call: Call): Promise<ApiResponse> {
   return json(200, convertHistory(findService(manager.view(), call.params["id"] ?? "")));
-}
-
-async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const to = call.query.get("to") ?? "";
-  if (!/^[1-9]\d{0,8}$/.test(to)) throw new SkeinError("BAD_REQUEST", { reason: `invalid revision '${to}'` });
-  const { id } = findService(manager.view(), call.params["id"] ?? "");
-  const { warnings } = await manager.submit({ kind: "rollBackService", id, revision: Number(to) }, call.signal);
-  return json(200, convertWarnings(warnings));
 }
 
 /**

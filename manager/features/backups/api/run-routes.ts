@@ -13,7 +13,7 @@ import { getServingService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
+import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
@@ -42,50 +42,20 @@ import {
 } from "./find-backups.ts";
 import { selectTarget, submitWithTimeout, supportsBackups } from "./repositories.ts";
 
-/**
- * Returns the routes that start backup, verify and restore runs. Routes that read a repository are exempt from the
- * request timeout.
- */
-export function backupRunRoutes(): readonly ClusterRoute[] {
-  const path = "/skein/v1/services/:id";
-  return [
-    { method: "POST", path: "/skein/v1/backups/targets/:id/backup", role: "admin", handle: backUpCluster },
-    { method: "POST", path: `${path}/backup`, role: "deploy", handle: backUpService },
-    { method: "POST", path: `${path}/verify`, role: "deploy", streams: true, handle: verifyBackups },
-    {
-      method: "POST",
-      path: `${path}/restore`,
-      role: "deploy",
-      streams: true,
-      handle: (...args) => restore("restore", ...args),
-    },
-    {
-      method: "POST",
-      path: `${path}/recover`,
-      role: "deploy",
-      streams: true,
-      handle: (...args) => restore("recover", ...args),
-    },
-  ];
+export function readRunRequest(call: Call, fields: readonly (keyof RunRequest)[]): RunRequest {
+  return parseRunRequest(call.body.length === 0 ? {} : readJson(call), fields);
+}
+
+export function respondWithRuns(result: CommandResult): ApiResponse {
+  return json(200, toRunResponse(result));
 }
 
 function toRunResponse({ id, warnings }: CommandResult): RunResponse {
   return { Runs: id?.split(",") ?? [], Warnings: warnings };
 }
 
-async function backUpCluster(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  return json(200, toRunResponse(await manager.submit({ kind: "backUpCluster", id: params["id"] ?? "" }, signal)));
-}
-
-async function backUpService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const { Slot: slot } = parseRunRequest(readRequest(call), ["Slot"]);
-  const { id } = findService(manager.view(), call.params["id"] ?? "");
-  const result = await manager.submit({ kind: "backUpService", id, ...(slot !== undefined && { slot }) }, call.signal);
-  return json(200, toRunResponse(result));
-}
-
-async function verifyBackups(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "From", "Target"]);
+export async function handleVerify(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = readRunRequest(call, ["Slot", "Backup", "From", "Target"]);
   const service = findRestoredService(manager.view(), call);
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
@@ -102,12 +72,16 @@ async function verifyBackups(manager: ManagerBackend, call: Call): Promise<ApiRe
     verifyCommand === undefined && "without skein.backup.verify-command, only the restore is tested",
     backups.some(isDump) && findDumpSources(service.spec) === undefined && describeAmbiguousDump(service.spec),
   ].filter((warning) => warning !== false);
-  return json(200, toRunResponse({ ...result, warnings }));
+  return respondWithRuns({ ...result, warnings });
 }
 
-async function restore(kind: "restore" | "recover", manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function handleRestore(
+  kind: "restore" | "recover",
+  manager: ManagerBackend,
+  call: Call,
+): Promise<ApiResponse> {
   const fields = ["Slot", "Backup", "From", "Target", "DryRun"] as const;
-  const request = parseRunRequest(readRequest(call), kind === "recover" ? [...fields, "Node"] : fields);
+  const request = readRunRequest(call, kind === "recover" ? [...fields, "Node"] : fields);
   const service = findRestoredService(manager.view(), call);
   const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
@@ -151,10 +125,6 @@ async function restore(kind: "restore" | "recover", manager: ManagerBackend, cal
       : []),
   ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
-}
-
-function readRequest(call: Call): unknown {
-  return call.body.length === 0 ? {} : readJson(call);
 }
 
 function selectSlot(view: View, service: Service, requested: number | undefined): number {

@@ -41,7 +41,6 @@ export function backupStatusRoutes(): readonly ClusterRoute[] {
     readRoute("/skein/v1/backups", "view", listStatuses),
     readRoute("/skein/v1/backups/runs", "view", listRuns),
     readRoute("/skein/v1/backups/runs/:id", "view", inspectRun),
-    { method: "POST", path: "/skein/v1/backups/runs/:id/cancel", role: "deploy", handle: cancelRun },
     // `streams` disables the request timeout, because reading a repository can take longer.
     { method: "GET", path: "/skein/v1/backups/snapshots", role: "view", streams: true, handle: listSnapshots },
   ];
@@ -125,12 +124,7 @@ async function inspectRun(rows: ReadBackend, { params }: Call): Promise<ApiRespo
   return json(200, toRunSummary(rows.view(), findRun(rows.view(), params["id"] ?? "")));
 }
 
-async function cancelRun(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const { id } = findRun(manager.view(), params["id"] ?? "");
-  return json(200, { Warnings: (await manager.submit({ kind: "cancelBackupRun", id }, signal)).warnings });
-}
-
-function findRun(view: View, key: string): BackupRun {
+export function findRun(view: View, key: string): BackupRun {
   return findByIdOrName(key, {
     kind: "backup run",
     rows: view.backupRuns(),

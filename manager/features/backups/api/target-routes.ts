@@ -10,7 +10,7 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../../model/parse/backup/messages.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../../../api/call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
 import { createSnapshotLister } from "../io/repository.ts";
@@ -18,16 +18,8 @@ import { allRepositories, isLocalDirectory, listKnownRepositories } from "../kno
 import { inspectDirectories } from "./directories.ts";
 import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
 
-const path = "/skein/v1/backups/targets";
-
 export function backupTargetRoutes(): readonly ClusterRoute[] {
-  return [
-    readRoute(path, "view", listTargets),
-    // `streams` disables the request timeout, because checking a target can take longer.
-    { method: "POST", path, role: "admin", streams: true, handle: addTarget },
-    { method: "POST", path: `${path}/:id/update`, role: "admin", streams: true, handle: updateTarget },
-    { method: "DELETE", path: `${path}/:id`, role: "admin", handle: removeTarget },
-  ];
+  return [readRoute("/skein/v1/backups/targets", "view", listTargets)];
 }
 
 async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
@@ -54,7 +46,7 @@ async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
   );
 }
 
-async function addTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function handleAddTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = parseTargetRequest(readJson(call));
   const id = parseTargetName(request);
   const target = applyTargetRequest(request, undefined);
@@ -67,7 +59,7 @@ async function addTarget(manager: ManagerBackend, call: Call): Promise<ApiRespon
   return json(200, { Warnings: [...warnings, ...getWarnings(manager.view(), target, nodes)] });
 }
 
-async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function handleUpdateTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = parseTargetRequest(readJson(call));
   const before = findTarget(manager.view(), call.params["id"] ?? "");
   const target = applyTargetRequest(request, before);
@@ -81,11 +73,6 @@ async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
   const command = { kind: "updateBackupTarget", ...update, ...(nodes && { nodes }) } as const;
   const { warnings } = await submitWithTimeout(manager, command, call.signal);
   return json(200, { Warnings: [...warnings, ...(nodes ? getWarnings(manager.view(), target, nodes) : [])] });
-}
-
-async function removeTarget(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  await manager.submit({ kind: "removeBackupTarget", id: params["id"] ?? "" }, signal);
-  return empty(200);
 }
 
 /**

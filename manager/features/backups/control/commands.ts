@@ -3,6 +3,14 @@ import { listBackedUpVolumes } from "../../../../model/backup/stored-backup.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { TableName } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { Call } from "../../../api/call.ts";
+import {
+  getIdParameter,
+  parseServiceId,
+  respondOk,
+  respondWithWarningList,
+  respondWithWarnings,
+} from "../../../api/command-route.ts";
 import { requireService } from "../../../authz/rbac/commands.ts";
 import { notFoundError, permissionError } from "../../../authz/rbac/errors.ts";
 import {
@@ -14,6 +22,9 @@ import {
 import type { ClusterViews } from "../../../authz/rbac/visible-view.ts";
 import { done } from "../../../control/check.ts";
 import type { AuditRule, CommandTable, RowChange } from "../../../control/definition.ts";
+import { handleRestore, handleVerify, readRunRequest, respondWithRuns } from "../api/run-routes.ts";
+import { findRun } from "../api/status-routes.ts";
+import { handleAddTarget, handleUpdateTarget } from "../api/target-routes.ts";
 import { advanceBackups } from "./advance.ts";
 import { requestPruning } from "./prune.ts";
 import { backUpCluster, backUpService, cancelRun, restoreService, verifyBackups } from "./requests.ts";
@@ -26,46 +37,168 @@ declare module "../../../../model/cluster/command.ts" {
   }
 }
 
+// `streams` disables the request timeout of the routes that read a repository, because that can take longer.
 export const commands: CommandTable<BackupCommand> = {
   addBackupTarget: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/backups/targets",
+        role: "admin",
+        streams: true,
+        handle: handleAddTarget,
+        replay: respondWithWarningList,
+      },
+    ],
     access: "admin",
     audit: { ...auditAs("backupTarget", "backup target add"), getDetails: describeTargetChanges },
     apply: addTarget,
   },
   updateBackupTarget: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/backups/targets/:id/update",
+        role: "admin",
+        streams: true,
+        handle: handleUpdateTarget,
+        replay: respondWithWarningList,
+      },
+    ],
     access: "admin",
     audit: { ...auditAs("backupTarget", "backup target update"), getDetails: describeTargetChanges },
     apply: updateTarget,
   },
   removeBackupTarget: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/backups/targets/:id",
+        role: "admin",
+        parse: (call) => ({ id: getIdParameter(call) }),
+        respond: respondOk,
+      },
+    ],
     access: "admin",
     audit: auditAs("backupTarget", "backup target rm"),
     apply: (draft, { id }) => removeTarget(draft, id),
   },
   backUpCluster: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/backups/targets/:id/backup",
+        role: "admin",
+        parse: (call) => ({ id: getIdParameter(call) }),
+        respond: respondWithRuns,
+      },
+    ],
     access: "admin",
     audit: auditAs("backupTarget", "backup run --cluster"),
     apply: (draft, { id }, context) => backUpCluster(draft, id, context),
   },
-  backUpService: { access: requireOwnBackups, audit: auditAs("service", "backup run"), apply: backUpService },
-  verifyBackup: { access: requireOwnBackups, audit: auditAs("service", "backup verify"), apply: verifyBackups },
+  backUpService: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/backup",
+        role: "deploy",
+        parse: (call, rows) => {
+          const { Slot: slot } = readRunRequest(call, ["Slot"]);
+          return { ...parseServiceId(call, rows), ...(slot !== undefined && { slot }) };
+        },
+        respond: respondWithRuns,
+      },
+    ],
+    access: requireOwnBackups,
+    audit: auditAs("service", "backup run"),
+    apply: backUpService,
+  },
+  verifyBackup: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/verify",
+        role: "deploy",
+        streams: true,
+        handle: handleVerify,
+        replay: respondWithRuns,
+      },
+    ],
+    access: requireOwnBackups,
+    audit: auditAs("service", "backup verify"),
+    apply: verifyBackups,
+  },
   restoreService: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/restore",
+        role: "deploy",
+        streams: true,
+        handle: (manager, call) => handleRestore("restore", manager, call),
+        replay: respondWithRuns,
+      },
+    ],
     access: requireOwnBackups,
     audit: { ...auditAs("service", "backup restore"), getDetails: describeRestore },
     apply: restoreService,
   },
   recoverService: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/recover",
+        role: "deploy",
+        streams: true,
+        handle: (manager, call) => handleRestore("recover", manager, call),
+        replay: respondWithRuns,
+      },
+    ],
     access: requireOwnBackups,
     audit: { ...auditAs("service", "service recover"), getDetails: describeRestore },
     apply: restoreService,
   },
-  pruneBackups: { access: "admin", audit: auditAs("service", "backup prune"), apply: requestPruning },
+  pruneBackups: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/prune",
+        role: "admin",
+        parse: (call, rows) => ({ ...parsePruning(call), ...parseServiceId(call, rows) }),
+        respond: respondWithRuns,
+        replay: respondWithWarnings,
+      },
+    ],
+    access: "admin",
+    audit: auditAs("service", "backup prune"),
+    apply: requestPruning,
+  },
   pruneClusterBackups: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/backups/targets/:id/prune",
+        role: "admin",
+        parse: (call) => ({ ...parsePruning(call), id: getIdParameter(call) }),
+        respond: respondWithRuns,
+        replay: respondWithWarningList,
+      },
+    ],
     access: "admin",
     audit: auditAs("backupTarget", "backup prune --cluster"),
     apply: requestPruning,
   },
   cancelBackupRun: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/backups/runs/:id/cancel",
+        role: "deploy",
+        parse: (call, rows) => ({ id: findRun(rows.view(), getIdParameter(call)).id }),
+        respond: respondWithWarningList,
+      },
+    ],
     access: requireOwnRun,
     audit: auditAs("backupRun", "backup cancel"),
     apply: (draft, { id }, context) => cancelRun(draft, id, context),
@@ -95,6 +228,10 @@ export const commands: CommandTable<BackupCommand> = {
     },
   },
 };
+
+function parsePruning(call: Call): { readonly includesRecent: boolean } {
+  return { includesRecent: readRunRequest(call, ["IncludeRecent"]).IncludeRecent === true };
+}
 
 function requireOwnBackups(
   command: BackupCommand & { kind: "backUpService" | "verifyBackup" | "restoreService" | "recoverService" },

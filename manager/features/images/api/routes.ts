@@ -11,18 +11,17 @@ import type { LocalRoute } from "../../../api/local-route.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import { listImageSummaries } from "./convert.ts";
 import { listAvailableLayers } from "./layers.ts";
-import { pushImage } from "./push.ts";
 import { parseDiffIds, parseOptionalStack, parseStack } from "./request.ts";
-import { internalUploadRoutes, uploadLayer } from "./upload.ts";
+import { uploadLayer, uploadNodeRoute } from "./upload.ts";
 
 export function clusterImageRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/images", "view", async (rows, call) =>
       json(200, listImageSummaries(rows.view(), parseOptionalStack(call))),
     ),
-    { method: "POST", path: "/skein/v1/images", role: "deploy", streams: true, isRepeatable: true, handle: pushImage },
-    { method: "DELETE", path: "/skein/v1/images", role: "deploy", handle: removeImage },
     { method: "POST", path: "/skein/v1/images/missing", role: "deploy", handle: listMissingLayers },
+    { ...uploadNodeRoute, isInternal: true },
+    { ...storedDistributionRoute, isInternal: true },
   ];
 }
 
@@ -30,16 +29,13 @@ export function localImageRoutes(): readonly LocalRoute[] {
   return [{ method: "POST", path: "/skein/v1/images/layers", role: "deploy", handle: uploadLayer }];
 }
 
-/** Routes that only managers call. */
-export const internalImageRoutes: readonly ClusterRoute[] = [...internalUploadRoutes, storedDistributionRoute];
-
 async function listMissingLayers(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const layers = listAvailableLayers(manager.view(), parseStack(call));
   const response: MissingLayersResponse = { Missing: parseDiffIds(call).filter((diffId) => !layers.has(diffId)) };
   return json(200, response);
 }
 
-async function removeImage(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export async function handleRemoveImage(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const force = parseStrictBoolean(call.query, "force");
   const { image, owner, tags } = findImageToRemove(manager.view(), call);
   const { id: digest } = image;

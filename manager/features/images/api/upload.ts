@@ -2,43 +2,20 @@ import { SkeinError } from "../../../../base/error.ts";
 import { type LayerUploadResponse, layerContentType } from "../../../../model/image/api.ts";
 import type { ImageCommand } from "../../../../model/image/command.ts";
 import { mediaTypes } from "../../../../model/image/image.ts";
-import {
-  type ApiResponse,
-  bufferResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  readRoute,
-} from "../../../api/call.ts";
+import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { toInternalCall } from "../../../api/forwarding/internal-call.ts";
-import { readJson } from "../../../api/http/body.ts";
 import type { LocalContext } from "../../../api/local-route.ts";
 import { selectUploadNode, type UploadNode, uploadBlob } from "./layers.ts";
 import { parseDiffId, parseStack } from "./request.ts";
 
 const uploadNodePath = "/skein/v1/images/upload-node";
-const uploadsPath = "/skein/v1/images/uploads";
+export const uploadsPath = "/skein/v1/images/uploads";
 
-type SavedLayer = Omit<ImageCommand & { kind: "saveLayer" }, "kind">;
+export type SavedLayer = Omit<ImageCommand & { kind: "saveLayer" }, "kind">;
 
-/**
- * Internal routes for managers. They are not served on any socket, so a client cannot register a layer without
- * uploading its data.
- */
-export const internalUploadRoutes: readonly ClusterRoute[] = [
-  readRoute(uploadNodePath, "admin", async (rows) => json(200, selectUploadNode(rows))),
-  {
-    method: "POST",
-    path: uploadsPath,
-    role: "admin",
-    handle: async (manager, call) => {
-      const saved = readJson(call) as SavedLayer; // The cast is safe because a manager wrote the body.
-      await manager.submit({ kind: "saveLayer", ...saved }, call.signal);
-      return empty(204);
-    },
-  },
-];
+export const uploadNodeRoute: ClusterRoute = readRoute(uploadNodePath, "admin", async (rows) =>
+  json(200, selectUploadNode(rows)),
+);
 
 const layerTypes = { none: mediaTypes.tarLayer, gzip: mediaTypes.gzipLayer, zstd: mediaTypes.zstdLayer } as const;
 

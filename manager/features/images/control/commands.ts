@@ -1,6 +1,10 @@
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
+import type { RemoveImageResponse } from "../../../../model/image/api.ts";
 import type { ImageCommand } from "../../../../model/image/command.ts";
+import { json } from "../../../api/call.ts";
+import { respondNoContent } from "../../../api/command-route.ts";
+import { readJson } from "../../../api/http/body.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import { done } from "../../../control/check.ts";
@@ -8,6 +12,9 @@ import type { Context } from "../../../control/context.ts";
 import type { CommandTable } from "../../../control/definition.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { countJsonBytes } from "../../../store/entry-size.ts";
+import { pushImage } from "../api/push.ts";
+import { handleRemoveImage } from "../api/routes.ts";
+import { type SavedLayer, uploadsPath } from "../api/upload.ts";
 import { findGarbage } from "../garbage.ts";
 import { planPlacements } from "../placement.ts";
 import { putOrDropImage, removeImage } from "./owners.ts";
@@ -26,7 +33,22 @@ declare module "../../../../model/cluster/command.ts" {
 }
 
 export const commands: CommandTable<ImageCommand> = {
-  saveLayer: { access: requireStack, audit: "none", apply: saveLayer },
+  saveLayer: {
+    routes: [
+      {
+        method: "POST",
+        path: uploadsPath,
+        role: "admin",
+        // A client must not be able to register a layer without uploading its data.
+        isInternal: true,
+        parse: (call) => readJson(call) as SavedLayer, // The cast is safe because a manager wrote the body.
+        respond: respondNoContent,
+      },
+    ],
+    access: requireStack,
+    audit: "none",
+    apply: saveLayer,
+  },
   discardLayers: {
     access: requireStack,
     audit: "none",
@@ -34,11 +56,30 @@ export const commands: CommandTable<ImageCommand> = {
   },
   stageImage: { access: requireStack, audit: "none", apply: stageImage },
   tagImage: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/images",
+        role: "deploy",
+        streams: true,
+        isRepeatable: true,
+        handle: pushImage,
+      },
+    ],
     access: requireStack,
     audit: { table: "image", action: "image push", getSubject: ({ name }) => name, getDetails: describeImage },
     apply: tagImage,
   },
   removeImage: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/images",
+        role: "deploy",
+        handle: handleRemoveImage,
+        replay: () => json(200, { Untagged: [] } satisfies RemoveImageResponse),
+      },
+    ],
     access: requireStack,
     audit: {
       table: "image",

@@ -1,8 +1,13 @@
 import { X509Certificate } from "node:crypto";
 import { invalid, SkeinError } from "../../../../base/error.ts";
-import { defaultAcmeDirectory, describeSetting, type IngressResponse } from "../../../../model/http/ingress.ts";
+import {
+  defaultAcmeDirectory,
+  describeSetting,
+  type IngressResponse,
+  type IngressUpdate,
+} from "../../../../model/http/ingress.ts";
 import { parseIngressUpdate } from "../../../../model/parse/ingress-update.ts";
-import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
+import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 
@@ -10,7 +15,6 @@ import { readJson } from "../../../api/http/body.ts";
 export function ingressRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/ingress", "admin", inspectIngress),
-    { method: "POST", path: "/skein/v1/ingress", role: "admin", handle: updateIngress },
     readRoute("/skein/v1/ingress/ca", "view", getInternalCa),
   ];
 }
@@ -36,11 +40,10 @@ async function inspectIngress(rows: ReadBackend): Promise<ApiResponse> {
   return json(200, response);
 }
 
-async function updateIngress(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export function readIngressUpdate(call: Call): IngressUpdate {
   const update = parseIngressUpdate(readJson(call));
   validateCertificates(update.values.acmeCa ?? "");
-  const { warnings } = await manager.submit({ kind: "updateIngress", update }, call.signal);
-  return json(200, { Warnings: warnings });
+  return update;
 }
 
 function validateCertificates(bundle: string): void {

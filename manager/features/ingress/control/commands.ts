@@ -3,10 +3,12 @@ import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../../../../model/http/ingress.ts";
 import { ingressId } from "../../../../model/http/ingress.ts";
+import { respondWithWarningList, respondWithWarnings } from "../../../api/command-route.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import type { CommandTable } from "../../../control/definition.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { readIngressUpdate } from "../api/settings-routes.ts";
 import { describeIngressUpdate, updateIngress } from "./settings.ts";
 
 type IngressCommand =
@@ -28,6 +30,16 @@ declare module "../../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<IngressCommand> = {
   updateIngress: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/ingress",
+        role: "admin",
+        parse: (call) => ({ update: readIngressUpdate(call) }),
+        respond: respondWithWarningList,
+        replay: respondWithWarnings,
+      },
+    ],
     access: "admin",
     audit: {
       table: "ingress",

@@ -3,8 +3,8 @@ import type * as answer from "../../../../model/api/responses.ts";
 import { type Alert, type AlertFormat, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
 import { flag, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../../../api/call.ts";
-import { buildResponse, convertWarnings, requireCreatedId } from "../../../api/convert/meta.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
+import { buildResponse } from "../../../api/convert/meta.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { buildWebhookRequest } from "../alert-message.ts";
@@ -12,12 +12,10 @@ import { post } from "../io/webhook.ts";
 
 type AlertTestResult = Pick<answer.Alert, "Arrives" | "Error">;
 
-/** Routes that manage alert webhooks. */
+/** Routes that list and test alert webhooks. */
 export function alertRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/alerts", "admin", listAlerts),
-    { method: "POST", path: "/skein/v1/alerts", role: "admin", handle: addAlert },
-    { method: "DELETE", path: "/skein/v1/alerts/:id", role: "admin", handle: removeAlert },
     { method: "POST", path: "/skein/v1/alerts/:id/test", role: "admin", isRepeatable: true, handle: testAlert },
   ];
 }
@@ -48,7 +46,7 @@ const addAlertSchema = objectSchema<AddAlertBody>(
   { defaults: { URL: "", Format: "" } },
 );
 
-async function addAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export function parseAlert(call: Call): Pick<Alert, "url" | "format" | "includesLogs"> {
   const { URL: url, Format: input, Logs } = readDocument(addAlertSchema, readJson(call));
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
     throw new SkeinError("BAD_REQUEST", {
@@ -56,21 +54,13 @@ async function addAlert(manager: ManagerBackend, call: Call): Promise<ApiRespons
     });
   }
   const format = input === "" ? detectAlertFormat(url) : parseFormat(input);
-  const alert = { url, format, ...(Logs === true && { includesLogs: true as const }) };
-  const { id, warnings } = await manager.submit({ kind: "addAlert", alert }, call.signal);
-  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
-  return json(201, created);
+  return { url, format, ...(Logs === true && { includesLogs: true as const }) };
 }
 
 function parseFormat(input: string): AlertFormat {
   const format = alertFormats.find((candidate) => candidate === input);
   if (format !== undefined) return format;
   throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });
-}
-
-async function removeAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  await manager.submit({ kind: "removeAlert", id: findAlert(manager, call).id }, call.signal);
-  return empty(204);
 }
 
 /**
@@ -89,7 +79,7 @@ async function testAlert(manager: ManagerBackend, call: Call): Promise<ApiRespon
 }
 
 /** Finds an alert webhook by ID or URL. */
-function findAlert(manager: ReadBackend, { params }: Call): Alert {
+export function findAlert(manager: ReadBackend, { params }: Call): Alert {
   const rows = manager.view().alerts();
   return findByIdOrName(params["id"] ?? "", { kind: "alert", rows, id: (row) => row.id, name: (row) => row.url });
 }

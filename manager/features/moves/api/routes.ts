@@ -6,22 +6,16 @@ import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node
 import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../../../api/call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findNode, findService } from "../../../api/rows.ts";
 import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
 
-/** `/skein/v1/services/{id}/move`: starts, inspects and cancels the move of a service's volumes to another node. */
 export function serviceMoveRoutes(): readonly ClusterRoute[] {
-  const path = "/skein/v1/services/:id/move";
-  return [
-    { method: "GET", path, role: "view", handle: getMove },
-    { method: "POST", path, role: "deploy", handle: startMove },
-    { method: "DELETE", path, role: "deploy", handle: cancelMove },
-  ];
+  return [{ method: "GET", path: "/skein/v1/services/:id/move", role: "view", handle: getMove }];
 }
 
-async function startMove(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+export async function startMove(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const service = findService(view, params["id"] ?? "");
   const [node, slotText] = [query.get("node") ?? "", query.get("slot") ?? ""];
@@ -41,12 +35,6 @@ async function startMove(manager: ManagerBackend, { params, query, signal }: Cal
     signal,
   );
   return json(200, convertWarnings(warnings));
-}
-
-async function cancelMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const { id } = findService(manager.view(), params["id"] ?? "");
-  await manager.submit({ kind: "cancelMove", id }, signal);
-  return empty(200);
 }
 
 async function getMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {

@@ -5,20 +5,12 @@ import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { count, flag, keepZero, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
 import { type RunRequest, runLeaseMs } from "../../../../model/run/run.ts";
 import type { Task } from "../../../../model/task/task.ts";
-import type { ManagerBackend } from "../../../api/backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../../../api/call.ts";
+import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
+import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import type { LocalRoute } from "../../../api/local-route.ts";
-import { findService } from "../../../api/rows.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
-
-export function runRoutes(): readonly ClusterRoute[] {
-  return [
-    { method: "POST", path: "/skein/v1/services/:id/run", role: "deploy", handle: createRun },
-    { method: "DELETE", path: "/skein/v1/runs/:id", role: "deploy", handle: cancelRun },
-  ];
-}
 
 /** The receiving manager serves the connection, because an upgraded connection cannot be forwarded to the leader. */
 export const attachRoute: LocalRoute = {
@@ -27,15 +19,6 @@ export const attachRoute: LocalRoute = {
   role: "deploy",
   canUpgrade: true,
   handle: async (context, call) => (await import("./session.ts")).attach(context, call),
-};
-
-/** An internal route for the manager that serves the connection. It renews the lease, and returns a `RunStatus`. */
-export const sessionRoute: ClusterRoute = {
-  method: "POST",
-  path: "/skein/v1/runs/:id/session",
-  role: "admin",
-  isRepeatable: true,
-  handle: advanceRun,
 };
 
 export interface RunStatus {
@@ -62,22 +45,15 @@ const runRequest = objectSchema<RunRequest>(
   { defaults: {} },
 );
 
-async function createRun(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+export function parseRunRequest(call: Call): RunRequest {
   const request = readDocument(runRequest, readJson(call));
   if (request.Detach === true && request.OpenStdin === true)
     throw badRequest("OpenStdin: a detached task cannot read input: omit either --detach or --interactive");
-  const { id } = findService(manager.view(), call.params["id"] ?? "");
-  const result = await manager.submit({ kind: "createRun", id, user: call.caller.name, request }, call.signal);
-  return json(201, { ID: result.id });
+  return request;
 }
 
-async function cancelRun(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const task = findRunTask(manager, call);
-  await manager.submit({ kind: "cancelRun", id: task.serviceId, taskId: task.id }, call.signal);
-  return empty(200);
-}
-
-async function advanceRun(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+/** Renews the lease for the manager that serves the connection, and returns a `RunStatus`. */
+export async function advanceSession(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const task = findRunTask(manager, call);
   const { id, serviceId, slot, nodeId, status, desiredState, run, spec } = task;
   if (run?.user !== call.caller.name)
@@ -102,7 +78,7 @@ async function advanceRun(manager: ManagerBackend, call: Call): Promise<ApiRespo
   } satisfies RunStatus);
 }
 
-function findRunTask(manager: ManagerBackend, { params }: Call): Task {
+export function findRunTask(manager: ReadBackend, { params }: Call): Task {
   const key = params["id"] ?? "";
   const view = manager.view();
   const exactMatch = view.task(asId(key));

@@ -9,11 +9,9 @@ import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } f
 import { describeStandbys } from "./convert.ts";
 
 export function standbyRoutes(): readonly ClusterRoute[] {
-  const path = "/skein/v1/services/:id/failover";
   return [
     { method: "GET", path: "/skein/v1/standbys", role: "view", handle: listStandbys },
-    { method: "GET", path, role: "view", handle: getFailover },
-    { method: "POST", path, role: "deploy", handle: startFailover },
+    { method: "GET", path: "/skein/v1/services/:id/failover", role: "view", handle: getFailover },
   ];
 }
 
@@ -28,7 +26,7 @@ async function listStandbys(manager: ManagerBackend, { query }: Call): Promise<A
 }
 
 /** Moves the replica if its source is available. Otherwise the client must name the copy, to accept the data loss. */
-async function startFailover(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+export async function handleFailover(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const service = findService(view, params["id"] ?? "");
   const [slotText, standbyId] = [query.get("slot") ?? "", query.get("copy") ?? ""];

@@ -1,0 +1,91 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { findSupersededNodes } from "../../../model/node/rejoin.ts";
+import { parseNodeSpec } from "../../../model/parse/node-spec.ts";
+import { getIdParameter, respondOk } from "../../api/command-route.ts";
+import { readJson } from "../../api/http/body.ts";
+import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts";
+import { findNode, getHostname } from "../../api/rows.ts";
+import { describeNodeChanges } from "../audit/describe.ts";
+import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "../cluster/node.ts";
+import type { CoreCommandTable } from "../definition.ts";
+import { rejectRemovalWithData } from "../volume.ts";
+
+export const nodeCommands = {
+  joinNode: { access: "admin", audit: { table: "node", action: "swarm join" }, apply: joinNode },
+  updateNode: {
+    routes: [
+      {
+        method: "POST",
+        path: "/nodes/:id/update",
+        role: "admin",
+        parse: (call, rows) => ({
+          version: parseObjectVersion(call.query, "node"),
+          spec: parseNodeSpec(readJson(call)),
+          id: findNode(rows.view(), getIdParameter(call)).id,
+        }),
+        respond: respondOk,
+      },
+    ],
+    access: "admin",
+    audit: {
+      table: "node",
+      action: "node update",
+      getDetails: ({ spec }, { before }) => describeNodeChanges(before?.spec, spec),
+    },
+    apply: updateNode,
+  },
+  removeNode: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/nodes/:id",
+        role: "admin",
+        parse: (call, rows) => {
+          const [key, force] = [getIdParameter(call), parseLenientBoolean(call.query, "force")];
+          const node = findNode(rows.view(), key);
+          rejectRejoinedNode(rows.view(), node, { key, force });
+          return { id: node.id, force };
+        },
+        respond: respondOk,
+      },
+    ],
+    access: "admin",
+    audit: { table: "node", action: "node rm" },
+    apply: (draft, command, context) => {
+      rejectRemovalWithData(draft, command, context);
+      return removeNode(draft, command, context);
+    },
+  },
+  takeOver: {
+    access: "admin",
+    audit: {
+      table: "node",
+      action: "swarm init --force-new-cluster",
+      getDetails: ({ lost }) => [`failed managers demoted: ${lost.length}`],
+    },
+    apply: takeOver,
+  },
+  setManager: { access: "admin", audit: "none", apply: setManager },
+  setRole: { access: "admin", audit: "none", apply: setRole },
+} satisfies Partial<CoreCommandTable>;
+
+/**
+ * Rejects removal by hostname if the host has left the swarm and joined again. The user usually wants to remove the old
+ * node entry, but the hostname refers to the current node.
+ */
+function rejectRejoinedNode(
+  view: View,
+  node: Node,
+  { key, force }: { readonly key: string; readonly force: boolean },
+): void {
+  const previous = [...findSupersededNodes(view.nodes())].filter((entry) => getHostname(entry) === key);
+  if (previous.length === 0 || key === node.id) return;
+  const hint = `to remove the old node with the hostname ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
+  if (!force && node.status.state !== "down")
+    throw new SkeinError("PRECONDITION", { reason: `node ${node.id} is not down and can't be removed; ${hint}` });
+  throw new SkeinError("BAD_REQUEST", {
+    reason: `node ${key} is ambiguous: ${hint}; to remove the current node, use its id: ${node.id}`,
+  });
+}

@@ -1,0 +1,123 @@
+import { badRequest } from "../../../base/error.ts";
+import type { Call } from "../../api/call.ts";
+import {
+  createActionRoute,
+  parseServiceId,
+  respondCreated,
+  respondOk,
+  respondWithWarnings,
+} from "../../api/command-route.ts";
+import { selectForwardTarget } from "../../api/port-forward/routes.ts";
+import { handleCreateService, handleUpdateService } from "../../api/routes/service.ts";
+import {
+  authorizeCreateService,
+  authorizeUpdateService,
+  requireOwnService,
+  requireService,
+  requireTaskPrivileges,
+} from "../../authz/rbac/commands.ts";
+import { describeRequestedSpec } from "../audit/describe.ts";
+import { done } from "../check.ts";
+import type { CoreCommandTable } from "../definition.ts";
+import { rebalanceService } from "../service/rebalance.ts";
+import { dismissRollback, rollBackTo } from "../service/revision.ts";
+import { createService, removeService, updateService } from "../service/service.ts";
+import { shareImage } from "../service/share-image.ts";
+import { restartService, stopService } from "../service/stop.ts";
+
+export const serviceCommands = {
+  createService: {
+    routes: [
+      { method: "POST", path: "/services/create", role: "deploy", handle: handleCreateService, replay: respondCreated },
+    ],
+    access: authorizeCreateService,
+    audit: { table: "service", action: "service create", getDetails: describeRequestedSpec },
+    apply: (draft, command, context) => {
+      shareImage(draft, command, context);
+      return createService(draft, command, context);
+    },
+  },
+  updateService: {
+    routes: [{ method: "POST", path: "/services/:id/update", role: "deploy", handle: handleUpdateService }],
+    access: authorizeUpdateService,
+    audit: {
+      table: "service",
+      action: ({ rollback }) => (rollback ? "service rollback" : "service update"),
+      getDetails: describeRequestedSpec,
+    },
+    apply: (draft, command, context) => {
+      shareImage(draft, command, context);
+      return updateService(draft, command, context);
+    },
+  },
+  removeService: {
+    routes: [{ method: "DELETE", path: "/services/:id", role: "deploy", parse: parseServiceId, respond: respondOk }],
+    access: requireOwnService,
+    audit: { table: "service", action: "service rm" },
+    apply: removeService,
+  },
+  stopService: {
+    routes: [
+      createActionRoute("stop", () => ({ stopped: true })),
+      createActionRoute("start", () => ({ stopped: false })),
+    ],
+    access: requireOwnService,
+    audit: { table: "service", action: ({ stopped }) => (stopped ? "service stop" : "service start") },
+    apply: stopService,
+  },
+  restartService: {
+    routes: [createActionRoute("restart", () => ({}))],
+    access: requireOwnService,
+    audit: { table: "service", action: "service restart" },
+    apply: restartService,
+  },
+  rollBackService: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/rollback",
+        role: "deploy",
+        parse: (call, rows) => ({ revision: parseRevision(call), ...parseServiceId(call, rows) }),
+        respond: respondWithWarnings,
+      },
+    ],
+    access: requireOwnService,
+    audit: { table: "service", action: "service rollback", getDetails: ({ revision }) => [`to revision ${revision}`] },
+    apply: rollBackTo,
+  },
+  dismissRollback: {
+    routes: [createActionRoute("dismiss", () => ({}))],
+    access: requireOwnService,
+    audit: { table: "service", action: "service dismiss" },
+    apply: dismissRollback,
+  },
+  rebalanceService: {
+    routes: [createActionRoute("rebalance", () => ({}))],
+    access: requireOwnService,
+    audit: { table: "service", action: "service rebalance" },
+    apply: rebalanceService,
+  },
+  forwardPort: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/port-forward/target",
+        role: "admin",
+        isInternal: true,
+        handle: selectForwardTarget,
+      },
+    ],
+    access: ({ id, taskId }, caller, rows) => {
+      requireService(rows, id);
+      requireTaskPrivileges(caller, taskId, rows.all);
+    },
+    audit: { table: "service", action: "port-forward", getDetails: ({ port }) => [`port ${port}`], isReadOnly: true },
+    apply: () => done,
+  },
+} satisfies Partial<CoreCommandTable>;
+
+function parseRevision({ query }: Call): number {
+  const to = query.get("to") ?? "";
+  if (!/^[1-9]\d{0,8}$/.test(to)) throw badRequest(`invalid revision '${to}'`);
+  return Number(to);
+}

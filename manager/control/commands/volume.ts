@@ -1,0 +1,39 @@
+import { respondWithWarningList, respondWithWarnings } from "../../api/command-route.ts";
+import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
+import { describeTargetNode } from "../audit/describe.ts";
+import type { CoreCommandTable } from "../definition.ts";
+import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
+
+export const volumeCommands = {
+  useVolume: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/volumes/:id/use",
+        role: "admin",
+        parse: parseUseVolume,
+        respond: respondWithWarningList,
+        replay: respondWithWarnings,
+      },
+    ],
+    access: "admin",
+    audit: { table: "volume", action: "volume use", getDetails: describeTargetNode },
+    apply: useVolume,
+  },
+  forgetVolume: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/volumes/:id/forget",
+        role: "admin",
+        parse: parseForgetVolume,
+        respond: respondWithWarningList,
+        replay: respondWithWarnings,
+      },
+    ],
+    access: "admin",
+    audit: { table: "volume", action: "volume forget", getDetails: describeTargetNode },
+    apply: forgetVolume,
+  },
+  reportVolumes: { access: "admin", audit: "none", apply: reportVolumes },
+} satisfies Partial<CoreCommandTable>;
