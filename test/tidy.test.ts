@@ -77,8 +77,8 @@ test.each(["manager", "worker"])("a feature in %s/features is imported only by i
 });
 
 test("the pure code of a manager feature imports no values from code with side effects", () => {
-  // These files assemble a feature from its parts. A command's definition refers to the handler of its route.
-  const isEntryPoint = (file: string): boolean => /\/(feature|manager|commands)\.ts$/.test(file);
+  // These two files only assemble a feature from its parts.
+  const isEntryPoint = (file: string): boolean => /\/(feature|manager)\.ts$/.test(file);
   const pure = files.filter(
     ({ file }) =>
       file.startsWith("manager/features/") && !impurePaths.test(file) && !isTest(file) && !isEntryPoint(file),
@@ -87,6 +87,8 @@ test("the pure code of a manager feature imports no values from code with side e
   const wrong = pure.flatMap(({ file, text }) =>
     listImports(file, withoutTypeImports(text))
       .filter((target) => impurePaths.test(target))
+      // A command's definition includes its route.
+      .filter((target) => !(file.endsWith("/commands.ts") && target.includes("/api/")))
       .map((target) => `${file} imports ${target}`),
   );
   expect(wrong).toEqual([]);

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock, Instant } from "../../base/clock.ts";
+import type { Clock, Instant, Random } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { LogPosition } from "../../base/log-position.ts";
 import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
@@ -262,6 +262,7 @@ export interface ReadBackend {
 
 /** The API's interface to the leader. */
 export interface ManagerBackend extends ReadBackend {
+  readonly random: Random;
   /**
    * Returns the object that `create` built for this leader's term, and builds it on first use. A feature keeps its
    * in-memory state in such a component. Components see the whole cluster, so routes must check the caller's access.

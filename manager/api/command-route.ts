@@ -7,19 +7,18 @@ import { convertWarnings, requireCreatedId } from "./convert/meta.ts";
 import { findService } from "./rows.ts";
 
 /** The route through which clients request a command. It is part of the command's definition. */
-export type CommandRoute<Input> = Omit<ClusterRoute, "handle" | "read"> & (SingleStep<Input> | OwnHandler);
+export type CommandRoute<Input> = Omit<ClusterRoute, "handle" | "read" | "replay"> & (SingleStep<Input> | OwnHandler);
 
 interface SingleStep<Input> {
   /** Returns the command's fields. Throws SkeinError for an invalid request. */
   readonly parse: (call: Call, rows: ReadBackend) => Omit<Input, "kind">;
-  /** Also builds the response to a retry, unless the route has `replay`. */
+  /** Also builds the response to a retry with the same idempotency key. */
   readonly respond: (result: CommandResult) => ApiResponse;
+  readonly replay?: never;
 }
 
 /** For a request that must wait for a node, submits several commands, or responds with more than the result. */
-interface OwnHandler {
-  readonly handle: ClusterRoute["handle"];
-}
+type OwnHandler = Pick<ClusterRoute, "handle" | "replay">;
 
 export function toClusterRoute(kind: string, route: CommandRoute<Command>): ClusterRoute {
   if ("handle" in route) return route;
@@ -28,7 +27,7 @@ export function toClusterRoute(kind: string, route: CommandRoute<Command>): Clus
     const command = { kind, ...parse(call, manager) } as Command; // The cast is safe because the route belongs to this kind.
     return respond(await manager.submit(command, call.signal));
   };
-  return { replay: respond, ...settings, handle };
+  return { ...settings, handle, replay: respond };
 }
 
 /** Creates the route `POST /skein/v1/services/{id}/{verb}`, which returns warnings like an update does. */

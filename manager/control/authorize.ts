@@ -6,7 +6,7 @@ import { requireTrustedImage } from "../authz/rbac/image-trust.ts";
 import { authorizeServiceChange } from "../authz/rbac/service-effects.ts";
 import { VisibleView } from "../authz/rbac/visible-view.ts";
 import type { Draft } from "../store/draft.ts";
-import type { CommandDefinition } from "./definition.ts";
+import type { CommandDefinition } from "./commands/definition.ts";
 
 /** Throws unless the caller may use the command. `all` is the unfiltered cluster state before the command. */
 export function authorizeCommand(

@@ -2,9 +2,9 @@ import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { recordChange, recordDeniedRequests, recordRejection } from "./audit/record.ts";
 import { authorizeCommand, authorizeEffects } from "./authorize.ts";
+import type { AuditRule } from "./commands/definition.ts";
 import { getDefinition } from "./commands/table.ts";
 import type { Context } from "./context.ts";
-import type { AuditRule } from "./definition.ts";
 import { applyOnce } from "./idempotency.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
-import { createClusterRoutes, createLocalRoutes } from "../../manager/api/api.ts";
+import { createClusterRoutes, createLocalRoutes, loadCommandRoutes } from "../../manager/api/api.ts";
 import { root } from "./code-blocks.ts";
 
 test("the API reference lists exactly the /skein/v1 routes, each with its minimum role", async () => {

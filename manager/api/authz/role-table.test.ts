@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { AccessRole } from "../../../model/cluster/access.ts";
-import { createClusterRoutes, createLocalRoutes } from "../api.ts";
+import { createClusterRoutes, createLocalRoutes, loadCommandRoutes } from "../api.ts";
 import { dockerRoutes } from "../test/docker-routes.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";

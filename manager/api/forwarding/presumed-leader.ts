@@ -49,6 +49,7 @@ class SubmitTracker {
 export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["submit"]): ManagerBackend {
   return {
     submit,
+    random: manager.random,
     view: () => manager.view(),
     now: () => manager.now(),
     managerStates: () => manager.managerStates(),

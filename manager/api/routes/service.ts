@@ -1,6 +1,5 @@
 import type { Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
-import { realRandom } from "../../../base/io/real.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
@@ -56,7 +55,7 @@ function matches(service: Service, filters: Filters): boolean {
 
 export async function handleCreateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const parsedSpec = parseSpec(call);
-  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(realRandom) } : parsedSpec;
+  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(manager.random) } : parsedSpec;
   validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };

@@ -1,5 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
-import type { Instant } from "../../../base/clock.ts";
+import type { Instant, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { isUnfinished } from "../../../model/backup/run.ts";
@@ -28,6 +28,7 @@ import { fakeUsage } from "./fake-usage.ts";
 
 /** An in-memory leader. It stores objects in Maps, records commands, and streams the data that the test provides. */
 export class FakeManager implements ManagerBackend {
+  readonly random: Random = { bytes: (count) => new Uint8Array(count), fraction: () => 0.5 };
   readonly usage = fakeUsage(this);
   readonly tables: { readonly [Table in TableName]: Map<string, Rows[Table]> } = {
     cluster: new Map(),

@@ -11,7 +11,7 @@ import { imageCacheLabel } from "../../../model/registry/cache.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
-import type { AuditRule, RowChange } from "../definition.ts";
+import type { AuditRule, RowChange } from "../commands/definition.ts";
 
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */
 export function describeCommand(command: Command, rule: AuditRule<Command>, { before, after }: RowChange): string {

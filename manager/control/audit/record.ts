@@ -6,8 +6,8 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done } from "../check.ts";
+import type { AuditRule, RowChange } from "../commands/definition.ts";
 import type { Context } from "../context.ts";
-import type { AuditRule, RowChange } from "../definition.ts";
 import { describeCommand } from "./describe.ts";
 
 /**

@@ -3,13 +3,7 @@ import type { Grant } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseGrantRequest } from "../../../model/parse/grant-request.ts";
 import { streamBackup } from "../../api/cluster-backup/routes.ts";
-import {
-  respondCreated,
-  respondNoContent,
-  respondOk,
-  respondWithWarningList,
-  respondWithWarnings,
-} from "../../api/command-route.ts";
+import { respondCreated, respondNoContent, respondOk, respondWithWarningList } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
 import { createJoinToken } from "../../api/routes/skein/join-token.ts";
 import { updateSwarm } from "../../api/routes/swarm.ts";
@@ -21,7 +15,7 @@ import { putGrant, removeGrant } from "../cluster/grant.ts";
 import { addDerivedToken } from "../cluster/join-token.ts";
 import { adoptBackup, resumeSchedules } from "../cluster/restore.ts";
 import { activateUnlockKey } from "../cluster/unlock-keys.ts";
-import type { CoreCommandTable } from "../definition.ts";
+import type { CoreCommandTable } from "./definition.ts";
 
 export const clusterCommands = {
   updateCluster: {
@@ -76,7 +70,6 @@ export const clusterCommands = {
         role: "admin",
         parse: () => ({}),
         respond: respondWithWarningList,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",
@@ -96,7 +89,6 @@ export const clusterCommands = {
         role: "admin",
         parse: (call, rows) => ({ grant: parseGrantRequest(readJson(call), rows.now()) }),
         respond: respondCreated,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",
@@ -116,7 +108,6 @@ export const clusterCommands = {
         role: "admin",
         parse: ({ params }, rows) => ({ id: findGrant(rows.view(), params["name"] ?? "").id }),
         respond: respondNoContent,
-        replay: respondOk,
       },
     ],
     access: "admin",

@@ -8,9 +8,9 @@ import { readJson } from "../../api/http/body.ts";
 import { findNetwork } from "../../api/rows.ts";
 import { requireOverlay, requireOwnNetwork } from "../../authz/rbac/commands.ts";
 import { requireOwnStack } from "../../authz/rbac/own-names.ts";
-import type { CoreCommandTable } from "../definition.ts";
 import { attach } from "../network/attachment.ts";
 import { createNetwork, removeNetwork } from "../network/network.ts";
+import type { CoreCommandTable } from "./definition.ts";
 
 export const networkCommands = {
   createNetwork: {

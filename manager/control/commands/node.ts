@@ -9,8 +9,8 @@ import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts
 import { findNode, getHostname } from "../../api/rows.ts";
 import { describeNodeChanges } from "../audit/describe.ts";
 import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "../cluster/node.ts";
-import type { CoreCommandTable } from "../definition.ts";
 import { rejectRemovalWithData } from "../volume.ts";
+import type { CoreCommandTable } from "./definition.ts";
 
 export const nodeCommands = {
   joinNode: { access: "admin", audit: { table: "node", action: "swarm join" }, apply: joinNode },

@@ -12,8 +12,8 @@ import { parseObjectVersion } from "../../api/http/query.ts";
 import { findConfig, findSecret } from "../../api/rows.ts";
 import { notFoundError } from "../../authz/rbac/errors.ts";
 import { requireOwnLabels, requireOwnStack } from "../../authz/rbac/own-names.ts";
-import type { CommandDefinition, CoreCommandTable } from "../definition.ts";
 import { createSecretOrConfig, removeSecretOrConfig, updateSecretOrConfig } from "../secret-config.ts";
+import type { CommandDefinition, CoreCommandTable } from "./definition.ts";
 
 export const secretAndConfigCommands = {
   createSecret: defineCreate("secret"),

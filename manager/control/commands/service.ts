@@ -18,12 +18,12 @@ import {
 } from "../../authz/rbac/commands.ts";
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
-import type { CoreCommandTable } from "../definition.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, removeService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
 import { restartService, stopService } from "../service/stop.ts";
+import type { CoreCommandTable } from "./definition.ts";
 
 export const serviceCommands = {
   createService: {

@@ -1,8 +1,8 @@
-import { respondWithWarningList, respondWithWarnings } from "../../api/command-route.ts";
+import { respondWithWarningList } from "../../api/command-route.ts";
 import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
 import { describeTargetNode } from "../audit/describe.ts";
-import type { CoreCommandTable } from "../definition.ts";
 import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
+import type { CoreCommandTable } from "./definition.ts";
 
 export const volumeCommands = {
   useVolume: {
@@ -13,7 +13,6 @@ export const volumeCommands = {
         role: "admin",
         parse: parseUseVolume,
         respond: respondWithWarningList,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",
@@ -28,7 +27,6 @@ export const volumeCommands = {
         role: "admin",
         parse: parseForgetVolume,
         respond: respondWithWarningList,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",

@@ -4,8 +4,8 @@ import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/autos
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
 import { done, requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import { withSlotOrder } from "../../control/service/slot-order.ts";
 import type { Draft } from "../../store/draft.ts";
 

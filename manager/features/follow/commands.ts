@@ -13,8 +13,8 @@ import {
 import type { Placement, ServiceSpec } from "../../../model/service/spec.ts";
 import { describeServiceChange } from "../../control/audit/describe.ts";
 import { done, requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import { updateService } from "../../control/service/service.ts";
 import { shareImage } from "../../control/service/share-image.ts";
 import type { Draft } from "../../store/draft.ts";

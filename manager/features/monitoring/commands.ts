@@ -4,10 +4,10 @@ import { limits } from "../../../base/limit.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { respondCreated, respondNoContent, respondOk, respondWithWarnings } from "../../api/command-route.ts";
+import { respondCreated, respondNoContent } from "../../api/command-route.ts";
 import { done, requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findAlert, parseAlert } from "./api/alert-routes.ts";
 
@@ -35,7 +35,6 @@ export const commands: CommandTable<AlertCommand> = {
         role: "admin",
         parse: (call) => ({ alert: parseAlert(call) }),
         respond: respondCreated,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",
@@ -50,7 +49,6 @@ export const commands: CommandTable<AlertCommand> = {
         role: "admin",
         parse: (call, rows) => ({ id: findAlert(rows, call).id }),
         respond: respondNoContent,
-        replay: respondOk,
       },
     ],
     access: "admin",

@@ -24,8 +24,8 @@ import { requireOwnService, requireService } from "../../authz/rbac/commands.ts"
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
 import { describeTargetNode } from "../../control/audit/describe.ts";
 import { done, requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import { listSlotReplicas } from "../../operations/replica.ts";
 import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";

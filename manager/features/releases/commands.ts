@@ -14,7 +14,7 @@ import { createActionRoute } from "../../api/command-route.ts";
 import { parseStrictBoolean } from "../../api/http/query.ts";
 import { requireOwnService } from "../../authz/rbac/commands.ts";
 import { done, requireRow } from "../../control/check.ts";
-import type { CommandTable } from "../../control/definition.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Draft } from "../../store/draft.ts";
 
 type ReleaseCommand =

@@ -17,8 +17,8 @@ import { requireOwnService, requireService, requireTaskPrivileges } from "../../
 import { authorizeSpecContents } from "../../authz/rbac/service-spec.ts";
 import type { ClusterViews } from "../../authz/rbac/visible-view.ts";
 import { done, requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import { listSlots, selectSlots } from "../../operations/slots.ts";
 import { withDefaults, withDesiredState } from "../../plan/apply-actions.ts";
 import { withAttachments } from "../../plan/place/allocate.ts";

@@ -6,10 +6,10 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
 import { done } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { CommandTable } from "../../control/definition.ts";
 import type { Draft } from "../../store/draft.ts";
-import { handleFailover } from "./api/routes.ts";
+import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {
   type EndFailover,
   endFailover,
@@ -49,7 +49,15 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<StandbyCommand> = {
   startFailover: {
-    routes: [{ method: "POST", path: "/skein/v1/services/:id/failover", role: "deploy", handle: handleFailover }],
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/failover",
+        role: "deploy",
+        handle: handleFailover,
+        replay: respondToFailover,
+      },
+    ],
     access: ({ id }, caller, rows) => requireMovableVolumes(caller, requireService(rows, id), rows),
     audit: {
       table: "service",

@@ -63,7 +63,7 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   reserveVolumes(draft, { ...source, id, to }, now);
   draft.put("standby", { ...standby, isInstalling: true });
   setFailover(draft, service.id, { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt });
-  return { id: service.id, warnings: [] };
+  return { warnings: [] };
 }
 
 function findStartProblem(view: View, service: Service, source: Source, standby: CompleteStandby): string | undefined {

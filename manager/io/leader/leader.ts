@@ -305,6 +305,10 @@ export class Leader implements ManagerBackend {
     return await prepareCa(assertPresent(this.view().cluster(), "the cluster object"), config, this.#options);
   }
 
+  get random(): Random {
+    return this.#options.random;
+  }
+
   mintToken(): string {
     return this.#createJoinToken(this.#options.store.state.cluster()?.rootCa.certificate ?? "");
   }

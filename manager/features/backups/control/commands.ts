@@ -4,13 +4,7 @@ import type { Caller } from "../../../../model/cluster/access.ts";
 import type { TableName } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { Call } from "../../../api/call.ts";
-import {
-  getIdParameter,
-  parseServiceId,
-  respondOk,
-  respondWithWarningList,
-  respondWithWarnings,
-} from "../../../api/command-route.ts";
+import { getIdParameter, parseServiceId, respondOk, respondWithWarningList } from "../../../api/command-route.ts";
 import { requireService } from "../../../authz/rbac/commands.ts";
 import { notFoundError, permissionError } from "../../../authz/rbac/errors.ts";
 import {
@@ -21,7 +15,7 @@ import {
 } from "../../../authz/rbac/own-data.ts";
 import type { ClusterViews } from "../../../authz/rbac/visible-view.ts";
 import { done } from "../../../control/check.ts";
-import type { AuditRule, CommandTable, RowChange } from "../../../control/definition.ts";
+import type { AuditRule, CommandTable, RowChange } from "../../../control/commands/definition.ts";
 import { handleRestore, handleVerify, readRunRequest, respondWithRuns } from "../api/run-routes.ts";
 import { findRun } from "../api/status-routes.ts";
 import { handleAddTarget, handleUpdateTarget } from "../api/target-routes.ts";
@@ -167,7 +161,6 @@ export const commands: CommandTable<BackupCommand> = {
         role: "admin",
         parse: (call, rows) => ({ ...parsePruning(call), ...parseServiceId(call, rows) }),
         respond: respondWithRuns,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",
@@ -182,7 +175,6 @@ export const commands: CommandTable<BackupCommand> = {
         role: "admin",
         parse: (call) => ({ ...parsePruning(call), id: getIdParameter(call) }),
         respond: respondWithRuns,
-        replay: respondWithWarningList,
       },
     ],
     access: "admin",

@@ -3,10 +3,10 @@ import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../../../../model/http/ingress.ts";
 import { ingressId } from "../../../../model/http/ingress.ts";
-import { respondWithWarningList, respondWithWarnings } from "../../../api/command-route.ts";
+import { respondWithWarningList } from "../../../api/command-route.ts";
 import { done } from "../../../control/check.ts";
+import type { CommandTable } from "../../../control/commands/definition.ts";
 import type { Context } from "../../../control/context.ts";
-import type { CommandTable } from "../../../control/definition.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { readIngressUpdate } from "../api/settings-routes.ts";
 import { describeIngressUpdate, updateIngress } from "./settings.ts";
@@ -37,7 +37,6 @@ export const commands: CommandTable<IngressCommand> = {
         role: "admin",
         parse: (call) => ({ update: readIngressUpdate(call) }),
         respond: respondWithWarningList,
-        replay: respondWithWarnings,
       },
     ],
     access: "admin",

@@ -1,6 +1,7 @@
 import { formatAge } from "../../../../base/duration.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
+import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
@@ -35,15 +36,19 @@ export async function handleFailover(manager: ManagerBackend, { params, query, s
   const { source, standby } = requireFailoverCopy(view, service, slotText === "" ? undefined : Number(slotText));
   const { slot } = source;
   if (!isSourceLost(view, source)) {
-    await manager.submit({ kind: "moveService", id: service.id, slot, nodeId: standby.to }, signal);
-    return json(200, { Kind: "move" } satisfies FailoverStarted);
+    const move = { kind: "moveService", id: service.id, slot, nodeId: standby.to } as const;
+    return respondToFailover(await manager.submit(move, signal));
   }
   if (standbyId === "") {
     const state = `the data on ${getNodeName(view, source.from)} is unavailable, and the standby copy is ${formatAge(manager.now() - standby.capturedAt)} old`;
     throw createFailoverError(service, `${state}: confirm the loss of later writes with copy=${standby.id}`);
   }
-  await manager.submit({ kind: "startFailover", id: service.id, slot, standbyId }, signal);
-  return json(200, { Kind: "failover" } satisfies FailoverStarted);
+  return respondToFailover(await manager.submit({ kind: "startFailover", id: service.id, slot, standbyId }, signal));
+}
+
+/** Only the result of `moveService` has an ID. A retry has only the stored result to tell the two commands apart. */
+export function respondToFailover({ id }: CommandResult): ApiResponse {
+  return json(200, { Kind: id === undefined ? "failover" : "move" } satisfies FailoverStarted);
 }
 
 async function getFailover(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {

@@ -1,10 +1,10 @@
-import type { Caller } from "../../model/cluster/access.ts";
-import type { CommandEnvelope, CommandResult, CoreCommand } from "../../model/cluster/command.ts";
-import type { Rows, TableName, View } from "../../model/cluster/view.ts";
-import type { CommandRoute } from "../api/command-route.ts";
-import type { ClusterViews } from "../authz/rbac/visible-view.ts";
-import type { Draft } from "../store/draft.ts";
-import type { Context } from "./context.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { CommandEnvelope, CommandResult, CoreCommand } from "../../../model/cluster/command.ts";
+import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import type { CommandRoute } from "../../api/command-route.ts";
+import type { ClusterViews } from "../../authz/rbac/visible-view.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { Context } from "../context.ts";
 
 /** Everything about one kind of command, from the HTTP request to the changed rows. */
 export interface CommandDefinition<Input> {
