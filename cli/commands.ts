@@ -308,6 +308,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
   route: {
     summary: "Inspect HTTP routes",
     commands: {
+      inspect: entry("Show how the proxy handles a URL", async () => (await import("./route/inspect.ts")).inspect),
       logs: entry("Fetch the access log of a service's routes", async () => (await import("./route/logs.ts")).logs),
       ls: entry("List HTTP routes", async () => (await import("./route/list.ts")).list, ["list"]),
     },

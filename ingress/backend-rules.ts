@@ -1,5 +1,6 @@
 import type { RouteOptions } from "../model/http/route-options.ts";
 import { getCheckerLinkFile } from "./password-check.ts";
+import { getStripPatterns } from "./path-patterns.ts";
 import type { AuthTarget, ProxyRoute } from "./proxy-state.ts";
 
 /** The backend settings of a route that require a reload, because HAProxy's runtime API cannot change them. */
@@ -30,20 +31,19 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     lines.push(`http-request redirect prefix %[var(txn.scheme)]://${redirectTo} code 308`);
   }
   if (stripPath === true && path !== "/") {
-    const segments = path.split("/").length - 1;
+    const { unencodedPrefix, barePrefix, remainder } = getStripPatterns(path);
     // Reject the request if the path prefix contains an encoded separator, such as %2f. Route matching uses the decoded
     // path, but prefix stripping uses the raw path. For the route "/api" and the path "/api%2fx/admin", stripping one
     // segment would wrongly remove "/api%2fx".
-    const unencodedPrefixPattern = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
-    lines.push(`http-request return status 400 unless { path_reg -i '${unencodedPrefixPattern}' }`);
+    lines.push(`http-request return status 400 unless { path_reg -i '${unencodedPrefix}' }`);
     // Browsers resolve relative links against the last slash, so redirect "/docs" to "/docs/". Other requests are
     // forwarded, because many API and WebSocket clients do not follow redirects.
-    const isBarePrefix = `{ method GET HEAD } { path_reg '^(?:/+[^/]+){${segments}}$' } !{ req.hdr(upgrade) -m found }`;
+    const isBarePrefix = `{ method GET HEAD } { path_reg '${barePrefix}' } !{ req.hdr(upgrade) -m found }`;
     lines.push(`http-request redirect location ${path}/?%[query] code 308 if ${isBarePrefix} { query -m found }`);
     lines.push(`http-request redirect location ${path}/ code 308 if ${isBarePrefix}`);
     // Only a trusted proxy can have set this header.
     lines.push(`http-request set-header X-Forwarded-Prefix %[req.hdr(x-forwarded-prefix),rtrim(/)]${path}`);
-    lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
+    lines.push(`http-request replace-path ${remainder} /\\1`);
   }
   if (isSticky === true) {
     // With `dynamic`, HAProxy derives the cookie value from the task's address, so the cookie is valid on every node.

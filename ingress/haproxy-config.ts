@@ -12,6 +12,14 @@ import {
 } from "./no-response.ts";
 import { renderAdmissionRules, renderErrorPageRules, renderForwardingRules } from "./option-rules.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
+import {
+  ambiguousPathPattern,
+  challengePattern,
+  challengePrefix,
+  dotSegmentPattern,
+  healthPath,
+  pathReplacements,
+} from "./path-patterns.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
@@ -52,9 +60,6 @@ const maxConnections = 30_000;
 const bufferBytes = 40_960;
 /** A large body fills the buffer, so the room for the headers of route options has to be reserved. */
 const optionHeaderBytes = 16_384;
-
-/** Load balancers can request this path with any host name, or with none. */
-const healthPath = "/.well-known/skein/health";
 
 const logFormat =
   'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts/%[var(txn.has_failed)] %B %Ta %si %HM %{+E}[var(txn.url)]"';
@@ -199,7 +204,7 @@ function renderChallengeRules({ acmeThumbprint }: ProxyState, mapFile: string): 
   const lookUp = (prefix: string, variable: string): string =>
     `str(${challengeScheme}://${prefix}),concat(,${variable},/),map_beg(${mapFile})`;
   return [
-    "http-request set-var(txn.is_challenge) bool(1) if { path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }",
+    `http-request set-var(txn.is_challenge) bool(1) if { path_beg ${challengePrefix} } { path_reg ${challengePattern} }`,
     "acl is_challenge var(txn.is_challenge) -m found",
     "http-request set-var(txn.parent) var(txn.host),field(2,.,0) if is_challenge",
     `http-request set-var(txn.responder) ${lookUp("*.", "txn.parent")} if is_challenge`,
@@ -215,8 +220,10 @@ function renderChallengeRules({ acmeThumbprint }: ProxyState, mapFile: string): 
   ];
 }
 
+/** `resolve-request.ts` evaluates the same rules for `skein route inspect`. */
 function renderRoutingRules(state: ProxyState, mapFile: string): readonly string[] {
-  const normalizedPath = "path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)";
+  const replacements = pathReplacements.map(([pattern, replacement]) => `regsub(${pattern},${replacement},g)`);
+  const normalizedPath = `path,url_dec,lower,${replacements.join()}`;
   const routeLookupExpression = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
@@ -228,9 +235,8 @@ function renderRoutingRules(state: ProxyState, mapFile: string): readonly string
     // The rule below is a fast path that saves CPU time. Most paths need no normalization, so it only lowercases them.
     "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
     "acl has_path var(txn.path) -m found",
-    `acl is_ambiguous '${normalizedPath}' -m reg /[.][.]?(/|$)`,
-    // Treat these paths as ambiguous, because applications disagree about where the path or a ";" parameter ends.
-    "acl is_ambiguous path_reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)'",
+    `acl is_ambiguous '${normalizedPath}' -m reg ${dotSegmentPattern}`,
+    `acl is_ambiguous path_reg -i '${ambiguousPathPattern}'`,
     // If the path is ambiguous or cannot be decoded, `txn.path` stays unset, and the next rule denies the request.
     `http-request set-var(txn.path) '${normalizedPath}' if !has_path !is_ambiguous`,
     "http-request deny deny_status 400 if !has_path || { var(txn.host) -m sub / }",

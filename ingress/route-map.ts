@@ -1,5 +1,5 @@
 import { getAuthKey } from "./forward-auth.ts";
-import type { Layout } from "./layout.ts";
+import type { Backend } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 
 /**
@@ -15,7 +15,10 @@ export const challengeResponders = { proxy: "proxy", task: "task" } as const;
 /** The health check fails while this key exists. */
 export const outOfServiceKey = "out-of-service";
 
-export function createRouteMap({ routes, isOutOfService }: ProxyState, layout: Layout): RouteMap {
+export function createRouteMap(
+  { routes, isOutOfService }: ProxyState,
+  layout: readonly Pick<Backend, "name" | "routeId" | "isRetired">[],
+): RouteMap {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );

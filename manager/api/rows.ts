@@ -63,7 +63,7 @@ export function findContainer(view: View, key: string): Task {
 }
 
 /** Returns the name that `skein service ps` shows, such as "web.1", "web.1.canary" or "web.release". */
-function getListedTaskName(task: Task): string {
+export function getListedTaskName(task: Task): string {
   if (task.release !== undefined) return `${task.serviceName}.${task.run === undefined ? "release" : "run"}`;
   const name = getFullTaskName(task).slice(0, -task.id.length - 1);
   return task.canary === undefined ? name : `${name}.canary`;

@@ -17,6 +17,8 @@ export interface RouteSummary {
   readonly RedirectFrom: readonly string[];
   readonly Port: number;
   readonly TLS: "auto" | "internal" | "off" | "secret";
+  /** The route's other labels, by key, such as "rate-limit". Secrets and configs appear by name. Absent if there are none. */
+  readonly Options?: Readonly<Record<string, string>>;
   readonly ReadyBackends: number;
   readonly DesiredBackends: number;
   readonly Certificates: readonly RouteCertificate[];
@@ -39,6 +41,41 @@ export interface RouteCertificate {
    * retry.
    */
   readonly Failure?: { readonly Code: CertificateFailure["code"]; readonly Message: string; readonly RetryAt?: string };
+}
+
+/** The response of `GET /skein/v1/routes/inspect`. It describes a GET request that passes the route's access checks. */
+export interface RouteInspection {
+  /** The URL as a browser would request it. */
+  readonly URL: string;
+  readonly Result:
+    | "forward"
+    | "redirect"
+    | "maintenance"
+    | "built-in"
+    | "no-tasks"
+    | "no-route"
+    | "no-certificate"
+    | "bad-path"
+    | "failed";
+  /** Explains the result. */
+  readonly Message: string;
+  /** The absolute URL of a redirect. */
+  readonly Location?: string;
+  /** The path and query string that a task receives. */
+  readonly ForwardedPath?: string;
+  readonly Route?: RouteSummary;
+  /** The certificate that the proxy presents for an HTTPS URL. */
+  readonly Certificate?: RouteCertificate;
+  /** The tasks that receive the route's requests. */
+  readonly Tasks: readonly RouteTask[];
+}
+
+export interface RouteTask {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Node: string;
+  /** The task's mesh address and port. */
+  readonly Address: string;
 }
 
 /** The response of `GET /skein/v1/routes/traffic`. */

@@ -40,7 +40,7 @@ export const writeDockerfile =
   "printf 'FROM busybox\\nSTOPSIGNAL KILL\\nCMD [\"httpd\", \"-f\"]\\n' >Dockerfile && echo '*' >.dockerignore";
 
 const addRoute = (tls: string): string =>
-  `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.test --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
+  `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.example.com --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
 
 /** Compose examples refer to these files. Each value is a command that creates the file. */
 export const composeFiles: Readonly<Record<string, string>> = {
@@ -118,8 +118,8 @@ export const recipes: readonly Recipe[] = [
   { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },
   {
     matches: /^skein route logs .* web$/,
-    before: [`${addRoute("off")} web`],
-    after: ["grep '^http://shop.test .* ready$' output"],
+    before: [`${addRoute("off")} web`, "retry skein route inspect http://shop.example.com"],
+    after: ["grep '^http://shop.example.com .* ready$' output"],
   },
   {
     matches: /^skein ingress ca /,

@@ -26,6 +26,7 @@ export function httpRoutingRoutes(): readonly ClusterRoute[] {
   };
   return [
     readRoute("/skein/v1/routes", "view", listRoutes),
+    readRoute("/skein/v1/routes/inspect", "view", inspect),
     { method: "GET", path: "/skein/v1/routes/traffic", role: "view", handle: getTraffic },
     { method: "GET", path: "/skein/v1/services/:id/access-log", role: "view", handle: getAccessLog },
   ];
@@ -52,6 +53,12 @@ async function listRoutes(rows: ReadBackend, { query }: Call): Promise<ApiRespon
 
 function listHosts({ URLs, RedirectFrom }: RouteSummary): readonly string[] {
   return [...URLs.map((url) => url.split("/")[2] ?? ""), ...RedirectFrom];
+}
+
+async function inspect(rows: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  // Managers rarely need the proxy's rules, so they load that code on demand.
+  const { inspectUrl } = await import("./inspect.ts");
+  return json(200, inspectUrl(rows.view(), query.get("url") ?? "", rows.now()));
 }
 
 async function getAccessLog(manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> {

@@ -27,6 +27,12 @@ export class ProxyReports {
     this.#rejections = Map.groupBy(rejections, ({ kind, id }) => `${kind}/${id}`);
   }
 
+  /** Whether at least one proxy runs and has accepted the route. */
+  isServed(serviceId: string, route: HttpRoute): boolean {
+    const rejectingNodes = this.listRejections(serviceId, route).map(({ node }) => node);
+    return new Set([...this.failedNodes, ...rejectingNodes]).size < this.nodes.length;
+  }
+
   /** Whether a proxy is still loading the route's users. */
   isLoadingUsers(serviceId: string, route: HttpRoute): boolean {
     if (route.authSecretName === undefined) return false;

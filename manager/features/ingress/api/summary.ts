@@ -1,7 +1,7 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
+import { getRouteId, getRouteLabel, type HttpRoute, routeKeys } from "../../../../model/http/route.ts";
 import { findFallbackPort, getClosedPorts, isRouteClosed } from "../../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../../model/http/route-url.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
@@ -20,6 +20,9 @@ import { ProxyReports } from "./proxies.ts";
  * large if the proxy failed on many nodes.
  */
 const maxProxyProblems = 5;
+
+/** The keys that have no field of their own in a summary. */
+const listedKeys = routeKeys.filter((key) => !["host", "port", "path", "tls", "redirect-from"].includes(key));
 
 /** Describes the routes of these services. */
 export function summarizeRoutes(view: View, services: readonly Service[], now: Instant): readonly RouteSummary[] {
@@ -41,9 +44,9 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
       const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
-      const rejectingNodes = reports.listRejections(service.id, route).map(({ node }) => node);
-      const isServed = new Set([...reports.failedNodes, ...rejectingNodes]).size < reports.nodes.length;
+      const isServed = reports.isServed(service.id, route);
       const isLoadingUsers = reports.isLoadingUsers(service.id, route);
+      const options = listOptions(service, route);
       return {
         ID: getRouteId(service.id, route),
         Name: route.name,
@@ -54,6 +57,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
         RedirectFrom: route.redirectFrom,
         Port: route.port,
         TLS: route.tls.kind,
+        ...(options.length > 0 && { Options: Object.fromEntries(options) }),
         ReadyBackends: ready,
         DesiredBackends: desired,
         Certificates: certificates.map(convertCertificate),
@@ -82,6 +86,13 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   });
 }
 
+function listOptions({ spec }: Service, { name }: HttpRoute): readonly (readonly [key: string, value: string])[] {
+  return listedKeys.flatMap((key) => {
+    const value = spec.Labels[getRouteLabel(name, key)];
+    return value === undefined ? [] : [[key, value] as const];
+  });
+}
+
 function isReadyBackend(task: Task): boolean {
   return task.status.state === "running" && isDesiredAlive(task) && !task.away;
 }
@@ -104,7 +115,7 @@ function getStatus(
   return state.hasProblems ? "degraded" : "ready";
 }
 
-function convertCertificate({ name, validity, chain, failure }: CertificateState): RouteCertificate {
+export function convertCertificate({ name, validity, chain, failure }: CertificateState): RouteCertificate {
   const issuer = chain === undefined ? undefined : getIssuerName(chain);
   return {
     Name: name,

@@ -1,0 +1,93 @@
+import type { View } from "../../model/cluster/view.ts";
+import type { IssuedCertificate } from "../../model/http/certificate.ts";
+import { listRouteReferences, type RouteReference } from "../../model/http/claims.ts";
+import { decodeContent } from "../../model/http/file-content.ts";
+import { getProxyFileId, type ProxyFileItem, type RoutesItem, toAssignedRoute } from "../../model/http/proxy-items.ts";
+import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
+import type { HttpRoute } from "../../model/http/route.ts";
+import { findFallbackPort, getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { canaryLabels } from "../../model/release/canary.ts";
+import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
+import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
+import type { Service } from "../../model/service/service.ts";
+import { getRoutes } from "../store/routes.ts";
+import { compareByAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
+
+interface RouteItems {
+  readonly item: RoutesItem;
+  /** The files that the routes use, by ID. */
+  readonly files: ReadonlyMap<string, ProxyFileItem>;
+}
+
+/** Builds the assignments for the HTTP routes of one service. */
+export function buildRouteItems(
+  view: View,
+  service: Service,
+  findSpec: (reference: RouteReference) => SecretOrConfigSpec | undefined,
+): RouteItems {
+  const files = new Map<string, ProxyFileItem>();
+  const certificates: RoutesItem["certificates"][number][] = [];
+  const routes = getRoutes(service);
+  for (const { id, host } of listRequiredCertificates(view, routes)) {
+    const issued = view.certificate(id)?.issued;
+    if (issued === undefined) continue;
+    const file = getCertificateFile(id, issued);
+    files.set(file.id, file);
+    certificates.push({ host, fileId: file.id });
+  }
+  for (const reference of listRouteReferences(routes)) {
+    const spec = findSpec(reference);
+    if (spec === undefined) continue; // The secret or config may be missing, because a leader that runs an older version lets users remove it while a route uses it.
+    const fileId = getProxyFileId(reference.kind, reference.name);
+    files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(spec) });
+    if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));
+  }
+  return { item: { ...buildRoutes(view, service), certificates }, files };
+}
+
+const certificateFiles = new WeakMap<IssuedCertificate, ProxyFileItem>();
+
+/** Returns the same item while the certificate is unchanged, so that it is not encoded again when a task changes. */
+function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileItem {
+  const file = certificateFiles.get(issued) ?? {
+    kind: "proxyFile",
+    id: getProxyFileId("certificate", id),
+    content: `${issued.chain}\n${issued.key}`,
+  };
+  certificateFiles.set(issued, file);
+  return file;
+}
+
+function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificates"> {
+  const { id, meta, spec } = service;
+  const readyTasks = [...view.tasksOfService(id)].filter(isReady);
+  const tasks = readyTasks.filter(isBackend);
+  const canaries = readyTasks.filter(({ canary }) => canary !== undefined);
+  // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
+  // route.
+  const isPreview = ({ name }: HttpRoute): boolean =>
+    isHeld(service) && isCanaryPhase(service.updateStatus.hold) && name === spec.Labels[canaryLabels.previewRoute];
+  const routes = getRoutes(service).map((route) => ({
+    ...toAssignedRoute(route),
+    backends: (isPreview(route) ? canaries : tasks)
+      .flatMap((task) => {
+        // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
+        const isUsable = task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task);
+        const port = isUsable ? getTaskPort(service, route, task) : findFallbackPort(service, route, task);
+        return port === undefined ? [] : toBackends(view, task, port);
+      })
+      .map(({ taskId, address, port }) => ({ taskId, address, port }))
+      .sort(compareByAddress),
+  }));
+  const replicas =
+    spec.Mode.Replicated === undefined ? Math.max(1, tasks.length) : (spec.Mode.Replicated.Replicas ?? 1);
+  return {
+    kind: "routes",
+    serviceId: id,
+    serviceName: spec.Name,
+    createdAt: meta.createdAt,
+    replicas: getServiceSettings(spec).isStopped ? 0 : replicas,
+    routes,
+  };
+}
