@@ -100,7 +100,7 @@ export interface TransferRequest {
   /** `invalidate` carries the NUL-terminated paths of the files that have changed. `rsync` carries rsync's protocol. */
   readonly step: "invalidate" | "rsync";
   readonly isFinal: boolean;
-  /** Whether any changed file is sparse. */
+  /** Whether the changed files have holes that the target must preserve. */
   readonly hasHoles: boolean;
   /** Whether any changed file is too large to be compared in small blocks. */
   readonly hasHugeFile: boolean;

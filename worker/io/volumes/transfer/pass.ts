@@ -24,6 +24,7 @@ interface ChangedFiles {
   /** Whether any entry has several hard links, even an unchanged entry. */
   hasHardLinks: boolean;
   bytes: number;
+  /** See `minHoles`. */
   hasHoles: boolean;
   hasHugeFile: boolean;
   /** The file versions that the target node will have once the pass has succeeded. */
@@ -42,6 +43,11 @@ const recentChangeWindowMs = 2_000;
  */
 const maxTrackedFiles = 500_000;
 const hugeFileBytes = 8 * 1024 ** 3;
+/**
+ * To preserve holes, rsync must rewrite every changed file in full. Smaller holes, such as those in PostgreSQL's
+ * pg_subtrans, are filled instead. The checks for free space have a margin that covers them.
+ */
+const minHoles = { bytes: 1024 ** 2, fraction: 0.05 } as const;
 
 const flushIntervalMs = 1_000;
 
@@ -80,6 +86,7 @@ export async function findChanges(
     hasHugeFile: false,
     versions: new Set(),
   };
+  let holeBytes = 0;
   const listing = await listVolumeFiles(directory, {
     isLive,
     signal,
@@ -92,10 +99,11 @@ export async function findChanges(
       changes.paths.push(path);
       if (isSettled) changes.settledPaths.push(path);
       changes.bytes += bytes;
-      changes.hasHoles ||= diskBytes + 4_096 <= bytes;
+      holeBytes += Math.max(0, bytes - diskBytes);
       changes.hasHugeFile ||= bytes > hugeFileBytes;
     },
   });
+  changes.hasHoles = holeBytes > Math.max(minHoles.bytes, changes.bytes * minHoles.fraction);
   return { changes, listing };
 }
 

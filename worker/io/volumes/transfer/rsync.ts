@@ -20,12 +20,7 @@ const mirrorOptions = [
   // Compares modification times with nanosecond precision.
   "--modify-window=-1",
 ];
-const commonOptions = [
-  ...mirrorOptions,
-  // Writes only the changed blocks of a large file. The target's copy is not in use, so partial updates are harmless.
-  "--inplace",
-  "--timeout=600",
-];
+const commonOptions = [...mirrorOptions, "--timeout=600"];
 /**
  * The rsync 3.2 protocol features to enable. Normally the rsync client passes this option to the server. Incremental
  * recursion is disabled.
@@ -65,7 +60,9 @@ export interface SendOptions {
 export async function sendVolume(directory: VolumeDirectory, stream: Duplex, options: SendOptions): Promise<boolean> {
   const { isFinal, signal, onProgress } = options;
   const transportOptions = ["--no-inc-recursive", "--info=progress2", "--blocking-io", "--rsh", remoteShellCommand];
-  const { child, exit } = spawnInVolume(directory, ["rsync", ...commonOptions, ...transportOptions, "./", "target:."], {
+  // With --inplace, the sender refers only to blocks that the receiver has not overwritten yet. Any receiver accepts that.
+  const command = ["rsync", ...commonOptions, "--inplace", ...transportOptions, "./", "target:."];
+  const { child, exit } = spawnInVolume(directory, command, {
     access: "ro",
     signal,
     stdio: ["ignore", "pipe", "pipe", "pipe"],
@@ -120,9 +117,10 @@ export async function receiveVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const options = [
-    // Use --sparse only if the volume has sparse files. It is slow, and would also turn preallocated files into sparse
-    // files.
-    ...(hasHoles === true ? ["--sparse"] : []),
+    // --inplace writes only the changed blocks of a large file. The target's copy is not in use, so partial updates are
+    // harmless. Never combine it with --sparse: if a file ends in zeros, rsync then keeps the previous bytes there, and
+    // reports success (https://github.com/RsyncProject/rsync/issues/450).
+    hasHoles === true ? "--sparse" : "--inplace",
     // Use a block size that matches the usual page size of databases. Do not use it for huge files, because their block
     // checksums would need too much memory.
     ...(hasHugeFile === true ? [] : ["--block-size=8192"]),
