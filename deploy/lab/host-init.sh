@@ -12,6 +12,8 @@ mount -t proc proc /proc
 mounts=$(cat /proc/mounts)
 while read -r _ target _; do
   case $target in
+    # A test has attached a disk to this lab host.
+    "$STATE_DIRECTORY"/*) ;;
     # umount fails if the mount was already removed with its parent.
     /run/* | /var/lib/docker/* | /var/lib/skein-lab/*) umount -n -l "$target" 2>/dev/null || : ;;
   esac

@@ -144,6 +144,8 @@ describe.each(fileSystems)("on %s", (type) => {
     await create(
       "pg",
       "--publish 15432:5432 --update-monitor 1s --health-cmd pg_isready --health-interval 1s --health-retries 60",
+      // PostgreSQL then reuses its WAL segments, as it does in a database that has run for longer.
+      ...["start-postgres", "-c", "max_wal_size=8MB"],
     );
     const bind = `--mount type=bind,src=${shared},dst=/shared --label skein.volume-ignore=/shared`;
     await create("lite", `${bind} --update-monitor 1s`, "sh", "-c", sqliteScript);

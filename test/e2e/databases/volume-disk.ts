@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 import { lab } from "../harness/cluster.ts";
 
@@ -26,13 +26,17 @@ export class VolumeDisk {
     await run([`mkfs.${this.#type}`, "-q", this.#image]);
     await this.#mount();
     await lab.start(this.#host);
+    await this.#requireInUse();
   }
 
-  /** Kills the host, and discards everything that it has not flushed. btrfs cannot be shut down, so it keeps that data. */
+  /** Kills the host, and discards everything that it has not flushed. */
   async cutPower(): Promise<void> {
+    await this.#requireInUse();
     await lab.kill(this.#host);
-    if (this.#type === "btrfs") return;
-    await run(["xfs_io", "-x", "-c", "shutdown", this.#mountPoint]);
+    const shutDown = ["xfs_io", "-x", "-c", "shutdown", this.#mountPoint];
+    if (this.#type !== "btrfs") await run(shutDown);
+    else if ((await attempt(shutDown)).code !== 0)
+      console.warn("this kernel cannot shut btrfs down, so the power cut keeps the data that was not flushed");
     await run(["umount", this.#mountPoint]);
     await this.#mount();
   }
@@ -40,6 +44,14 @@ export class VolumeDisk {
   async remove(): Promise<void> {
     await lab.kill(this.#host);
     await attempt(["umount", this.#mountPoint]);
+  }
+
+  /** The host has its own mount namespace, in which the disk could be missing. */
+  async #requireInUse(): Promise<void> {
+    const findMount = ["findmnt", "--noheadings", "--output", "SOURCE,FSTYPE", "--target", this.#mountPoint];
+    const { stdout } = await lab.exec(this.#host, findMount);
+    if (!new RegExp(`^/dev/loop\\d+ +${this.#type}$`).test(stdout.trim()) || !existsSync(`${this.#mountPoint}/metadata.db`))
+      throw new Error(`the engine on ${this.#host} does not store its volumes on the loop device: ${stdout}`);
   }
 
   /** Uses a new loop device, because another mount namespace may still have the file system that was shut down. */
