@@ -24,6 +24,8 @@ export interface Standby {
   readonly attemptedAt?: Instant;
   /** How long the last refresh paused the task. */
   readonly pausedMs?: number;
+  /** The time of recent pauses that the intervals since then have not made up for. */
+  readonly pauseDebtMs?: number;
   readonly error?: string;
   /** The number of consecutive refreshes that the target node has rejected. */
   readonly targetFailures?: number;

@@ -24,6 +24,7 @@ import { getNodeName } from "./replica.ts";
 export interface RefreshResult {
   readonly attemptedAt: Instant;
   readonly pausedMs: number;
+  readonly pauseDebtMs?: number;
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
   readonly error?: string;

@@ -7,6 +7,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { CompleteStandby, Standby } from "../../../model/volume/standby.ts";
 import { listSlots } from "../../operations/slots.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
+import type { RefreshResult } from "./commands.ts";
 import {
   findActiveStandby,
   findFailoverCopy,
@@ -17,13 +18,22 @@ import {
   type Source,
 } from "./replica.ts";
 
-/** Pauses take at most 2% of the time. */
+/** Over time, pauses take at most 2% of the time. */
 const intervalPerPause = 50;
+/** This allowance prevents a single long pause from delaying the next refresh. */
+const allowedPauseDebtMs = 3_000;
 const maxRetryMs = 30_000;
 
 /** Returns the time from the start of the last refresh to the start of the next. */
-export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, { pausedMs = 0, error }: Standby): number {
-  return Math.max(error === undefined ? intervalMs : Math.min(intervalMs, maxRetryMs), intervalPerPause * pausedMs);
+export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, { pauseDebtMs = 0, error }: Standby): number {
+  const delayMs = error === undefined ? intervalMs : Math.min(intervalMs, maxRetryMs);
+  return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
+}
+
+/** Returns the standby's `pauseDebtMs` after a refresh. */
+export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: RefreshResult): number {
+  const elapsedMs = Math.max(0, attemptedAt - (previous.attemptedAt ?? attemptedAt));
+  return Math.max(0, (previous.pauseDebtMs ?? 0) - Math.floor(elapsedMs / intervalPerPause)) + pausedMs;
 }
 
 interface ReplicaState {

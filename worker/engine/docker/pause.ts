@@ -62,7 +62,7 @@ postOrThaw("pause", Math.max(Number(maxMs), 5000)).then(async (reply) => {
   if (paused.status === 204 && await Promise.race([released.then(() => false), delay(Number(maxMs)).then(() => true)]))
     console.log("expired");
   for (let count = 0; count < 86400; count += 1) {
-    let { status, body } = await postOrThaw("unpause", 1000);
+    let { status, body } = await postOrThaw("unpause", 100);
     if (freezer && /container not paused/.test(body)) {
       setFrozen(true);
       ({ status, body } = await postOrThaw("unpause", 1000));
@@ -145,7 +145,8 @@ export async function pauseContainer(
 }
 
 const pauseTimeoutMs = 60_000;
-const unpauseTimeoutMs = 1_000;
+/** A deadlock extends the pause by this time. If the engine is only slow, thawing the cgroup early is harmless. */
+const unpauseTimeoutMs = 300;
 
 /** See `Engine.unpause`. */
 export async function unpauseContainer(http: DockerHttp, containerId: string): Promise<boolean> {

@@ -22,6 +22,7 @@ import { findSourceProblem } from "../../../volume/move-checks.ts";
 import type { RefreshResult } from "../commands.ts";
 import { findService } from "../placement.ts";
 import { findVersionProblem, getNodeName } from "../replica.ts";
+import { getPauseDebtMs } from "../status.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
 export type PlacedStandby = Standby & { readonly to: NodeId };
@@ -155,7 +156,8 @@ export class Refresh {
     const outcome = isPending
       ? { error: previousError, targetFailures }
       : { targetFailures: isTargetFailure ? targetFailures + 1 : 0 };
-    const event = { kind: "refreshed", ...result, ...outcome } as const;
+    const pauseDebtMs = getPauseDebtMs(this.#standby, result);
+    const event = { kind: "refreshed", ...result, pauseDebtMs, ...outcome } as const;
     await this.#port.submit({ kind: "noteStandby", standbyId, event }, this.#port.signal);
   }
 }
