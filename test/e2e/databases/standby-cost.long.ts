@@ -59,9 +59,12 @@ async function measureMs(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** The fixed seed gives each run the same schedule of transactions. */
-async function countTransactions(name: string): Promise<number> {
+async function countTransactions(name: string): Promise<string> {
   const output = await execInService("w1", name, ..."pgbench -n -c 4 -R 200 -T 40 --random-seed 1".split(" "));
-  return Number(/actually processed: (\d+)/.exec(output)?.[1]);
+  const [count, latency] = [/actually processed: (\d+)/, /latency average = (\S+)/].map(
+    (line) => line.exec(output)?.[1],
+  );
+  return `${count} transactions with a mean latency of ${latency} ms`;
 }
 
 /** Fills the volume, and returns the time from `docker run` to the first query after a crash under load. */
@@ -132,7 +135,7 @@ describe.each(fileSystems)("on %s", (type) => {
     report(`${type}, database: first query ${await measurePlainStart(name)} ms after a plain start`);
     await create(name, ...postgresCommand);
     await query("w1", name, "select 1");
-    report(`${type}, database: ${await countTransactions(name)} transactions without a standby`);
+    report(`${type}, database: ${await countTransactions(name)} without a standby`);
     // The shell must outlive pgbench. PostgreSQL is PID 1, and treats a killed orphan as a crash of its own child.
     const loadScript = "(pgbench -n -R 200 -T 600; true) >/dev/null 2>&1 &";
     const startLoad = () => execInService("w1", name, "sh", "-c", loadScript);
@@ -141,7 +144,7 @@ describe.each(fileSystems)("on %s", (type) => {
     // On ext4, the next refresh is many minutes away.
     if (type !== "ext4") {
       await execInService("w1", name, "sh", "-c", "kill $(pidof pgbench)");
-      report(`${type}, database: ${await countTransactions(name)} transactions with a standby`);
+      report(`${type}, database: ${await countTransactions(name)} with a standby`);
       const { PausedMs, IntervalSeconds } = await untilStandby(name, () => true);
       report(`${type}, database: last pause ${PausedMs} ms, interval ${IntervalSeconds} s`);
       await startLoad();

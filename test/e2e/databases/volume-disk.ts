@@ -50,7 +50,10 @@ export class VolumeDisk {
   async #requireInUse(): Promise<void> {
     const findMount = ["findmnt", "--noheadings", "--output", "SOURCE,FSTYPE", "--target", this.#mountPoint];
     const { stdout } = await lab.exec(this.#host, findMount);
-    if (!new RegExp(`^/dev/loop\\d+ +${this.#type}$`).test(stdout.trim()) || !existsSync(`${this.#mountPoint}/metadata.db`))
+    if (
+      !new RegExp(`^/dev/loop\\d+ +${this.#type}$`).test(stdout.trim()) ||
+      !existsSync(`${this.#mountPoint}/metadata.db`)
+    )
       throw new Error(`the engine on ${this.#host} does not store its volumes on the loop device: ${stdout}`);
   }
 
