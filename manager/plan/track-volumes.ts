@@ -5,6 +5,7 @@ import type { Change } from "../../model/cluster/view.ts";
 import {
   clearAbandonmentFields,
   getAbandonmentFields,
+  isAnonymousVolumeName,
   mayHoldLocalData,
   type Volume,
   volumeId,
@@ -147,6 +148,22 @@ function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
     if (draft.volumeReport(previous.id) === undefined) storeInferredCopies(draft, draft.services(), now, previous);
   }
   for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
+  dropDisprovedCopies(draft, id);
+}
+
+/**
+ * Drops the records of volumes that a task might have created just before its host left, if the host has rejoined with
+ * a new node ID and does not have them.
+ */
+function dropDisprovedCopies(draft: Draft, id: NodeId): void {
+  const report = draft.volumeReport(id);
+  if (report === undefined || report.isPartial === true || report.isFromBackup === true) return;
+  for (const copy of [...draft.volumes()]) {
+    const isOnHost = copy.storeId === report.storeId && copy.hostname === report.firstHostname;
+    const hasLeft = copy.nodeId !== id && (draft.node(copy.nodeId)?.status.state ?? "down") === "down";
+    if (isOnHost && hasLeft && copy.content === "mounted" && !isAnonymousVolumeName(copy.name))
+      draft.drop("volume", copy.id);
+  }
 }
 
 function trackCopy(draft: Draft, copy: Volume, now: Instant): void {

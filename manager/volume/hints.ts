@@ -41,6 +41,7 @@ export function formatLostDataHint(view: View, { names, hostname, serviceName, l
   const hasStandby = [...view.standbys()].some(
     (standby) =>
       isComplete(standby) &&
+      view.node(standby.to) !== undefined &&
       view.service(standby.serviceId)?.spec.Name === serviceName &&
       names.every((name) => standby.volumes.includes(name)),
   );

@@ -1,6 +1,7 @@
+import { never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isPermanentOldCopy, mayHoldLocalData, volumeId } from "../../model/cluster/volume.ts";
+import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasCapability } from "../../model/compat/capabilities.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
@@ -184,12 +185,25 @@ function renamesOldCopies(view: View, service: Service, slot: number, node: Node
   return hasCopy || (getStandbyPolicy(service.spec) !== undefined && hasCapability(node, "standby"));
 }
 
-/** Returns the volumes whose data on the destination node must be kept. See `getKeptVolumeName`. */
-export function listOldCopiesToKeep(view: View, { to, volumes }: Pick<MovePlan, "to" | "volumes">): readonly string[] {
+/**
+ * Returns the volumes whose data on the destination node must be kept. See `getKeptVolumeName`. `capturedAt` is the time
+ * of the standby copy that a failover installs. An old copy that a move left behind after that time has newer data.
+ */
+export function listOldCopiesToKeep(
+  view: View,
+  { to, volumes, capturedAt = never }: Pick<MovePlan, "to" | "volumes"> & { readonly capturedAt?: number | undefined },
+): readonly string[] {
   return volumes.filter((name) => {
     const copy = view.volume(volumeId(to, name));
-    return copy !== undefined && isPermanentOldCopy(copy);
+    const isNewer = copy?.expiresAt !== undefined && (copy.supersededAt ?? 0) > capturedAt;
+    return copy !== undefined && (isPermanentOldCopy(copy) || isNewer);
   });
+}
+
+/** Returns the volume's current copy if a user has deleted it. The copy that a failed move has installed must then stay. */
+export function findDeletedSource(view: View, name: string): Volume | undefined {
+  const copies = [...view.volumesNamed(name)].filter(mayHoldLocalData);
+  return copies.every(({ isDeleted }) => isDeleted === true) ? copies[0] : undefined;
 }
 
 /** Checks whether an active move can continue, and returns the reason if it cannot. */

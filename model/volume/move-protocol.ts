@@ -58,8 +58,11 @@ export type MoveOperation =
    * fingerprints.
    */
   | (MoveOperationBase & { readonly kind: "verify" })
-  /** Deletes the data of a failed move from the target node. Responds with a `RemovalOutcome`. */
-  | { readonly kind: "discard"; readonly moveId: string; readonly name: string }
+  /**
+   * Deletes the data of a failed move from the target node. With `isLastCopy`, an installed volume stays. Responds with a
+   * `RemovalOutcome`.
+   */
+  | { readonly kind: "discard"; readonly moveId: string; readonly name: string; readonly isLastCopy?: boolean }
   /** Deletes the old copy of a moved volume, unless its files have changed. Responds with a `RemovalOutcome`. */
   | { readonly kind: "expire"; readonly name: string; readonly fingerprint: string };
 

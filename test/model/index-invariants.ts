@@ -4,9 +4,13 @@ import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
 import type { State } from "../../manager/store/state.ts";
 import { assertInvariant } from "./invariant.ts";
 
-/** Checks that the leader's incrementally maintained index matches a freshly built index. */
-export function checkIndexIsUpToDate({ clusterIndex, state }: TestLeader): void {
-  const [kept, recomputed] = [countAll(clusterIndex, state), countAll(new ClusterIndex(state), state)];
+/**
+ * Checks that the leader's incrementally maintained index matches a freshly built index. The index drops old failures,
+ * so `latestTime` must be the latest time that the leader's clock has shown.
+ */
+export function checkIndexIsUpToDate({ clusterIndex, state, now }: TestLeader, latestTime = now): void {
+  const at = Math.max(now, latestTime);
+  const [kept, recomputed] = [countAll(clusterIndex, state, at), countAll(new ClusterIndex(state), state, at)];
   for (const [what, value] of Object.entries(kept)) {
     const other = Object.entries(recomputed).find(([name]) => name === what)?.[1];
     assertInvariant(
@@ -16,7 +20,7 @@ export function checkIndexIsUpToDate({ clusterIndex, state }: TestLeader): void 
   }
 }
 
-function countAll(clusterIndex: ClusterIndex, state: State) {
+function countAll(clusterIndex: ClusterIndex, state: State, now: number) {
   const hosts = [...state.nodes()].map(({ id }) => clusterIndex.fleet.get(id));
   const services = [...state.services()];
   return {
@@ -32,7 +36,7 @@ function countAll(clusterIndex: ClusterIndex, state: State) {
       return [serviceLoad.available, on];
     }),
     failures: services.map(({ id, specVersion }) =>
-      [...clusterIndex.serviceLoad(state, id).recentFailures(specVersion, 0)].sort(),
+      [...clusterIndex.serviceLoad(state, id).recentFailures(specVersion, now)].sort(),
     ),
     overcommittedNodes: [...clusterIndex.overcommittedNodes].sort(),
     waiting: clusterIndex.queue.waiting(),

@@ -92,7 +92,7 @@ export class ClusterSimulation {
     assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
     checkConverged(this.#world.state);
     this.#storage?.checkConverged();
-    checkIndexIsUpToDate(this.#world);
+    checkIndexIsUpToDate(this.#world, this.#latestTime);
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
 
@@ -320,7 +320,7 @@ export class ClusterSimulation {
     checkSingleWriterPerSlot(this.#world.state, this.#workers.values());
     this.#entries += 1;
     if (this.#entries % 7 !== 0) return;
-    checkIndexIsUpToDate(this.#world);
+    checkIndexIsUpToDate(this.#world, this.#latestTime);
     if (this.#world.wakeAt > this.#world.now) this.#checkFullPlanExceptRebalance();
   }
 

@@ -137,7 +137,8 @@ export class Worker {
   #report(id: TaskId, state: TaskState): void {
     const item = this.#origins.get(id);
     if (item !== undefined && this.#containers.get(id) !== state) this.onContainerChange(item, state);
-    const hasExited = this.#containers.get(id) === "running" && !isAlive(state);
+    // A container that waits for its first health check is "starting", and may already write to its volumes.
+    const hasExited = this.activeTasks().includes(id) && !isAlive(state);
     this.#containers.set(id, state);
     if (hasExited) this.#exited.add(id);
     const exit = this.#exited.has(id) && { exitCode: state === "failed" ? 1 : 0 };

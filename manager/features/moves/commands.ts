@@ -31,6 +31,7 @@ import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
+  findDeletedSource,
   findMoveProblem,
   findServiceProblem,
   findSourceProblem,
@@ -278,8 +279,14 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
   // volume use`, or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
+  // With `replacedBy`, the error of the waiting task offers this copy, and a failover keeps it under another name.
+  const source = findDeletedSource(draft, copy.name);
+  const kept = {
+    ...(source && { replacedBy: source.hostname }),
+    ...omit(copy, ["reservedBy", "expiresAt", "fingerprint"]),
+  };
   if (outcome === "absent") draft.drop("volume", id);
-  else if (outcome === "modified") draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));
+  else if (outcome === "modified") draft.put("volume", kept);
   else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, ["reservedBy"]));
   else draft.put("volume", clearAbandonmentFields(copy));
   return done;

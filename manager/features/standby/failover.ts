@@ -110,7 +110,7 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
   if (error !== undefined) setFailover(draft, serviceId, { ...failover, state: "failed", endedAt: now, error });
   else {
     const service = getServingService(requireRow(draft, "service", serviceId));
-    const keptVolumes = listOldCopiesToKeep(draft, { to, volumes: names }).map((name) =>
+    const keptVolumes = listOldCopiesToKeep(draft, { ...standby, to }).map((name) =>
       getKeptVolumeName(name, standbyId),
     );
     const kept = keptVolumes.length > 0 && { keptVolumes };

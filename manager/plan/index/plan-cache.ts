@@ -137,6 +137,11 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
     case "volumeReport":
       clusterIndex.queue.wakeVolumeUsers();
       return;
+    case "standby":
+      // The error of a task whose data is lost recommends a failover only while a complete copy exists.
+      if ((write.before?.capturedAt === undefined) !== (write.after?.capturedAt === undefined))
+        clusterIndex.queue.wakeVolumeUsers();
+      return;
     case "cluster":
       if (isMeshEncrypted(write.before) !== isMeshEncrypted(write.after)) clusterIndex.queue.wake("all");
       return;

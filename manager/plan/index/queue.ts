@@ -93,7 +93,10 @@ export class PendingQueue {
 
   /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */
   wakeVolumeUsers(): void {
-    for (const group of [...this.#volumeDependentGroups]) this.reopen(group);
+    for (const group of [...this.#volumeDependentGroups]) {
+      if (group.isPreassigned) for (const { id } of group.inOrder()) group.open.add(id);
+      this.reopen(group);
+    }
   }
 
   /** Returns the services that have a pending preassigned task. */
@@ -128,9 +131,9 @@ export class PendingQueue {
       group.isBeingPlaced = false;
       if (group.size === 0) continue;
       group.failure = failures.get(group);
-      if (group.dependsOnVolumes) this.#volumeDependentGroups.add(group);
       if (group.failure !== undefined) this.#unschedulableGroups.add(group);
       else if (!group.isAwaitingVolumes) this.reopen(group);
+      if (group.dependsOnVolumes) this.#volumeDependentGroups.add(group);
     }
     this.#dequeuedGroups = [];
   }

@@ -284,6 +284,8 @@ class GroupPlacer {
           this.#ignoreDrain(task, host),
           (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId),
         );
+        // The advice for data on a down node names the copies on other nodes.
+        if (task.homeId !== undefined && host.node.status.state === "down") this.#group.dependsOnVolumes = true;
         const next =
           explanation === undefined
             ? this.#assign(task, host, confirmedMessage)

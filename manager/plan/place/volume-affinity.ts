@@ -5,7 +5,7 @@ import { withBlockedReason } from "../../../model/compat/blocked-reason.ts";
 import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getServingService, listActiveSpecs } from "../../../model/release/hold.ts";
+import { getServingService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
@@ -157,9 +157,18 @@ export function relocateWaitingTasks(
  */
 export function getVolumeNodesToSave(
   deletedTasks: readonly Task[],
-  { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
+  {
+    view,
+    service,
+    tasks: allTasks,
+  }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
   if (deletedTasks.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
+  // A release task of a pending update may mount other volumes, and then says nothing about the replica's data.
+  const sources = getNodeVolumeSources(getServingService(service).spec.TaskTemplate);
+  const tasks = allTasks.filter(
+    (task) => isReplica(task) || getNodeVolumeSources(task.spec).some((source) => sources.includes(source)),
+  );
   const keptTasks = tasks.filter((task) => !deletedTasks.includes(task));
   const listSlots = (some: readonly Task[], matches: (task: Task) => unknown) =>
     new Set(some.filter(matches).map(({ slot }) => slot));

@@ -2,6 +2,7 @@ import { never } from "../../../base/clock.ts";
 import { isImmediateDrain } from "../../../model/node/node.ts";
 import { admit } from "../../../model/operation/overlap.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
+import { staysDuringDrain } from "../../volume/move-checks.ts";
 import { mergeResults, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import type { ReconcileContext } from "../reconcile/loss.ts";
 
@@ -25,7 +26,8 @@ function getDesiredState(task: Task, { service, view }: ReconcileContext): Task[
   if (task.desiredState !== "ready") return task.desiredState;
   // A move or a restore may have begun while the node was pulling the image. The container would block that operation.
   const decision = admit(view, service, { kind: "run", slot: task.slot })?.decision;
-  if (decision === "reject" || node?.status.state === "down" || node?.spec.Availability === "drain") return "shutdown";
+  const isDrained = node?.spec.Availability === "drain" && !staysDuringDrain(service, task, node);
+  if (decision === "reject" || node?.status.state === "down" || isDrained) return "shutdown";
   const isPrepared = task.status.state === "ready" && task.run?.awaitsClient !== true;
   return isPrepared && decision === undefined ? "complete" : "ready";
 }

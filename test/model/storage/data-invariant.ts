@@ -21,6 +21,9 @@ export class DataInvariant {
   /** The stack that wrote each version. */
   readonly #owners = [""];
 
+  /** The version that each installed standby copy had on its source. */
+  readonly #origins = new Map<number, number>();
+
   constructor(disks: ReadonlyMap<NodeId, SimulatedNode>) {
     this.#disks = disks;
   }
@@ -71,6 +74,12 @@ export class DataInvariant {
     disk.volumes.set(name, this.#owners.push(getStack(name)) - 1);
   }
 
+  /** Like `renumber`, but the copy still counts as a survivor of the version that was captured. */
+  installStandby(disk: SimulatedNode, name: string, capturedVersion: number): void {
+    this.renumber(disk, name);
+    this.#origins.set(this.#owners.length - 1, capturedVersion);
+  }
+
   checkStart(taskId: string, disk: SimulatedNode, name: string): void {
     const version = disk.volumes.get(name) ?? 0;
     const state = version === 0 ? "an empty" : "an outdated";
@@ -86,10 +95,10 @@ export class DataInvariant {
   }
 
   checkNothingLost(): void {
-    for (const name of this.#latest.keys())
-      assertInvariant(
-        this.isDeleted(name) || this.locate(name).length > 0,
-        `the latest data of volume ${name} was deleted`,
-      );
+    // A failover keeps an old copy under another name.
+    const stored = [...this.#disks.values()].flatMap(({ volumes }) => [...volumes.values()]);
+    const survivors = new Set(stored.flatMap((version) => [version, this.#origins.get(version)]));
+    for (const [name, version] of this.#latest)
+      assertInvariant(this.isDeleted(name) || survivors.has(version), `the latest data of volume ${name} was deleted`);
   }
 }

@@ -49,6 +49,8 @@ export class SimulatedMover {
         throw new SkeinError("PRECONDITION", { reason: "the source changed after the last copy" });
       }
       case "discard":
+        if (this.#installedMoves.has(operation.moveId) && operation.isLastCopy && volumes.has(operation.name))
+          return "modified";
         if (this.#installedMoves.has(operation.moveId)) volumes.delete(operation.name);
         return volumes.has(operation.name) ? "unrelated" : "absent";
       case "expire":

@@ -94,8 +94,8 @@ export class SimulatedStandbys {
     if (files.current === undefined) throw precondition("the standby copy no longer exists");
     if (files.installed !== undefined) return files.current.capturedAt;
     clearForInstall(disk.volumes, { ...operation, moveId: id });
-    for (const name of names) {
-      this.#data.renumber(disk, name);
+    for (const [index, name] of names.entries()) {
+      this.#data.installStandby(disk, name, assertPresent(files.current.versions[index], "the captured version"));
       disk.marks.delete(name);
     }
     files.installed = { disk, names };

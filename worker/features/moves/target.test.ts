@@ -75,6 +75,13 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     expect(fs.readdirSync(root)).toEqual(["outside"]);
   });
 
+  test("keeps an unmodified volume after a failed move if it is the last copy", async () => {
+    fs.utimesSync(`${root}/data`, 2 ** 32, 2 ** 32);
+    const operation = { kind: "discard", name: "data", moveId: "move1" } as const;
+    expect(await target().discard({ ...operation, isLastCopy: true }, signal)).toBe("modified");
+    expect(await target().discard(operation, signal)).toBe("absent");
+  });
+
   test("keeps a volume after a failed move if the volume existed before the move or was modified afterwards", async () => {
     const discard = (moveId: string) => target().discard({ kind: "discard", name: "data", moveId }, signal);
     fs.utimesSync(`${root}/data`, 1_000, 1_000);

@@ -109,11 +109,15 @@ export class MoveTarget {
     return keptNames;
   }
 
-  async discard({ moveId, name }: Operation<"discard">, signal: AbortSignal): Promise<RemovalOutcome> {
+  async discard(
+    { moveId, name, isLastCopy = false }: Operation<"discard">,
+    signal: AbortSignal,
+  ): Promise<RemovalOutcome> {
     await this.#engine.removeVolume(getStagingName(moveId, name));
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
     if (found.labels[movedByLabel] !== moveId) return "unrelated";
+    if (isLastCopy) return "modified";
     // Keep the volume if it is in use or was modified, because the move may in fact have succeeded. The leader can
     // mistake a completed move for a failed move after the cluster state is restored from a backup.
     const { directory, users } = await requireLocalVolume(this.#engine, name);

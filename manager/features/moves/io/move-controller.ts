@@ -23,7 +23,7 @@ import { signMark } from "../../../io/volumes/mark-signature.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../../plan/drain-moves.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { getAvailability, isReportAwaited } from "../../../volume/copies.ts";
-import { findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
+import { findDeletedSource, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
 import { findRetryableReturn, getStartState, returnDelaysMs } from "../move-start.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
@@ -147,7 +147,9 @@ class MovePlanner {
     });
     if (isUncertain || !acceptsMoves(this.#port, nodeId)) return now + recheckMs;
     const operation: MoveOperation =
-      moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name };
+      moveId === undefined
+        ? { kind: "expire", name, fingerprint }
+        : { kind: "discard", moveId, name, isLastCopy: findDeletedSource(view, name) !== undefined };
     return this.#addJob(`${id}/${moveId}`, async () => {
       const deadline = { ms: longOperationMs, signal: this.#port.signal };
       const outcome = parseRemovalOutcome(
