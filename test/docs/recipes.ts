@@ -118,8 +118,17 @@ export const recipes: readonly Recipe[] = [
   { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },
   {
     matches: /^skein route logs .* web$/,
-    before: [`${addRoute("off")} web`, "retry skein route inspect http://shop.example.com"],
+    before: [`${addRoute("off")} web`],
     after: ["grep '^http://shop.example.com .* ready$' output"],
+  },
+  {
+    matches: /^skein route inspect /,
+    needsLab: true,
+    before: [
+      `${createService} --name web busybox:latest httpd -f`,
+      `${addRoute("internal")} web`,
+      "retry skein route inspect shop.example.com",
+    ],
   },
   {
     matches: /^skein ingress ca /,
