@@ -33,12 +33,17 @@ export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions
 
 /** Connects to the cluster's leader, so that no request is forwarded. */
 export async function connectToLeader(cluster: Cluster): Promise<RestClient> {
-  const { lab, socketOf } = cluster;
-  const found = await until({ what: `a leader of ${cluster.name}`, timeoutMs: 30_000 }, async () => {
+  return new RestClient(cluster.socketOf((await findManagers(cluster)).leader), 4);
+}
+
+/** Returns the cluster's leader and one of its followers. */
+export async function findManagers({ name, lab, socketOf }: Cluster): Promise<Record<"leader" | "follower", HostPlan>> {
+  const found = await until({ what: `a leader of ${name}`, timeoutMs: 30_000 }, async () => {
     const nodes = await getNodes(socketOf(lab.host("m1")));
     return nodes.find((node) => node.ManagerStatus?.Leader === true);
   });
-  return new RestClient(socketOf(lab.host(found.Description.Hostname)), 4);
+  const leader = lab.host(found.Description.Hostname);
+  return { leader, follower: lab.host(leader.name === "m2" ? "m1" : "m2") };
 }
 
 async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {

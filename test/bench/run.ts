@@ -12,6 +12,9 @@ import { idleCost } from "./idle.ts";
 import { manyRoutes } from "./ingress/many-routes.ts";
 import { requestsPerCpuSecond } from "./ingress/requests.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
+import { compareApi } from "./overhead/api.ts";
+import { compareCli } from "./overhead/cli.ts";
+import { compareCpuWithTasks, compareNewLeaders, measureMemoryWithFeatures } from "./overhead/resources.ts";
 import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
 import { swarmComparisons } from "./swarm-comparison.ts";
@@ -53,7 +56,13 @@ const skeinBenchmarks: Benchmarks = [
   ["ingress: routes", manyRoutes],
 ];
 const comparisonBenchmarks: Benchmarks = [
+  // These benchmarks come first, because they measure a new cluster.
+  ["swarm: overhead: new leader", compareNewLeaders],
+  ["swarm: overhead: API", compareApi(rounds)],
+  ["swarm: overhead: CLI", compareCli],
+  ["swarm: overhead: memory with all features", measureMemoryWithFeatures],
   ...swarmComparisons(rounds),
+  ["swarm: CPU with 250 tasks", compareCpuWithTasks],
   ["swarm: throughput", throughput(rounds)],
   ["delivery", delivery(rounds, () => images)],
 ];
@@ -69,6 +78,8 @@ await setUp(steps, [
   requirements.curl,
   requirements.wrk,
   requirements.registry,
+  requirements.restic,
+  requirements.rsync,
 ]);
 const images = await steps.step("demo images", buildDemoImages);
 // Build first, so that the benchmarks run the binary that users install instead of the sources.
