@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { run } from "../tools/command.ts";
 import { respondsToPing } from "../tools/unix-http.ts";
 import { until } from "../tools/until.ts";
+import { limitMemory } from "./memory-limit.ts";
 import { getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
 import { buildHostCommand } from "./power.ts";
 import { findHostProcesses, readCpuTime, readProcesses } from "./processes.ts";
@@ -79,7 +80,7 @@ async function launch(host: HostPlan, command: readonly string[], log: string): 
   // The shell starts the daemon in the background and exits, so the daemon is reparented to the host's PID 1, as under
   // any init system.
   const script = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &';
-  await run(buildHostCommand(host, ["sh", "-c", script, "sh", log, ...command]));
+  await run(buildHostCommand(host, [...limitMemory(host), "sh", "-c", script, "sh", log, ...command]));
 }
 
 async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: ProgressReporter): Promise<void> {

@@ -27,6 +27,8 @@ export interface UpOptions {
   readonly engine?: string | undefined;
   /** If true, the hosts have no IPv4 address. This option applies only to a new lab, and cannot be changed later. */
   readonly ipv6Only?: boolean | undefined;
+  /** The memory limit of each host. This option applies only to a new lab. */
+  readonly memoryMb?: number | undefined;
   /** Images that are loaded into every engine. */
   readonly images: readonly ImageFile[];
   readonly steps?: Steps;
@@ -246,12 +248,14 @@ export class Lab {
         `--ipv6-only: lab ${this.name} already has IPv4 addresses; run "down" first, or choose another --name`,
       );
     }
+    const { memoryMb } = existing ?? requested;
     const size = {
       ...((requested.ipv6Only === true || before.ipv6Only === true) && { ipv6Only: true }),
       managers: Math.max(requested.managers, before.managers),
       workers: Math.max(requested.workers, before.workers),
       agents: requested.agents || before.agents,
       ...(engine !== undefined && { engine }),
+      ...(memoryMb !== undefined && { memoryMb }),
     };
     planHosts(this.name, size); // Validate the lab size. This call throws if the size is invalid.
     const { sizeFile, stateDirectory } = getLabPaths(this.name);

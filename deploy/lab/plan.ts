@@ -27,6 +27,8 @@ export interface HostPlan {
   readonly engineLog: string;
   /** The directory with the engine binaries. Undefined means the installed engine. */
   readonly engineDirectory?: string;
+  /** The memory limit of the host's daemons and containers together. */
+  readonly memoryMb?: number;
 }
 
 /** The size of a lab. It is stored in the lab's directory for later commands. */
@@ -39,6 +41,7 @@ export interface LabSize {
   readonly engine?: string;
   /** The hosts have no IPv4 address. */
   readonly ipv6Only?: boolean;
+  readonly memoryMb?: number;
 }
 
 const maxManagers = 50;
@@ -81,8 +84,12 @@ export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly 
     ...rangeFromOne(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
     planHost(lab, "client", "client", 250),
   ].map((host) => (size.ipv6Only === true ? { ...host, address: host.address6 } : host));
-  const { engine } = size;
-  return engine === undefined ? hosts : hosts.map((host) => ({ ...host, engineDirectory: engine }));
+  const { engine, memoryMb } = size;
+  return hosts.map((host) => ({
+    ...host,
+    ...(engine !== undefined && { engineDirectory: engine }),
+    ...(memoryMb !== undefined && { memoryMb }),
+  }));
 }
 
 /**
