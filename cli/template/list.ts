@@ -2,7 +2,7 @@ import type { Terminal } from "../../client/terminal.ts";
 import { escapeControls, escapeLine } from "../../client/text/escape.ts";
 import { alignColumns } from "../../client/text/table.ts";
 import { type Flag, stringFlag, stringListFlag } from "../flag.ts";
-import { render } from "./render.ts";
+import { createRenderer, render } from "./render.ts";
 
 /** One row of a list, keyed by the docker CLI's field names. */
 export type Row = Readonly<Record<string, unknown>>;
@@ -53,12 +53,13 @@ export function formatList(listing: Listing, options: ListOptions, sanitize?: (t
   if (!format.startsWith("table")) return renderRows(unescapeFormat(format), listing, sanitize);
   const template = format === "table" ? listing.table : unescapeFormat(format.slice("table".length).trim());
   const title = render(template.replaceAll(/\{\{json /g, "{{"), listing.titles, { strict: true });
-  const lines = listing.rows.map((row) => render(template, row, { strict: true, sanitize: escapeLine }));
+  const lines = listing.rows.map(createRenderer(template, { strict: true, sanitize: escapeLine }));
   return `${alignColumns([title, ...lines])}\n`;
 }
 
 function renderRows(template: string, listing: Listing, sanitize: ((text: string) => string) | undefined): string {
-  return listing.rows.map((row) => `${render(template, row, { strict: true, sanitize })}\n`).join("");
+  const renderRow = createRenderer(template, { strict: true, sanitize });
+  return listing.rows.map((row) => `${renderRow(row)}\n`).join("");
 }
 
 /** Converts the two-character sequences \t and \n to a tab and a newline, because shells do not convert them. */

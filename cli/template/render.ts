@@ -19,13 +19,20 @@ const maxCost = 100_000_000;
 const costPerStep = 100;
 
 /** Renders a `--format` template with `data`. */
-export function render(source: string, data: unknown, { strict = false, sanitize }: Options = {}): string {
+export function render(source: string, data: unknown, options: Options = {}): string {
+  return createRenderer(source, options)(data);
+}
+
+/** Parses a template once, for rendering the rows of a list. */
+export function createRenderer(source: string, { strict = false, sanitize }: Options): (data: unknown) => string {
   const parts = parse(source);
-  try {
-    return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(sanitize));
-  } catch (error) {
-    throw error instanceof TemplateError ? new CliError(`template: ${error.message}`, 64) : error;
-  }
+  return (data) => {
+    try {
+      return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(sanitize));
+    } catch (error) {
+      throw error instanceof TemplateError ? new CliError(`template: ${error.message}`, 64) : error;
+    }
+  };
 }
 
 function parse(source: string): readonly Part[] {
