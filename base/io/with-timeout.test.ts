@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { afterEach, expect, test, vi } from "vitest";
 import { withTimeout } from "./with-timeout.ts";
 
@@ -33,4 +34,18 @@ test("aborts the inner signal with the same reason when the outer signal aborts"
   await ended;
   expect((await innerSignal.promise).aborted).toBe(true);
   await expect(withTimeout(10_000, outer.signal, untilAborted)).rejects.toThrow("gone");
+});
+
+test("leaves no listener on the outer signal when the work succeeds or fails", async () => {
+  const { signal } = new AbortController();
+  await withTimeout(10_000, signal, () => Promise.resolve());
+  await expect(withTimeout(10_000, signal, () => Promise.reject(new Error("failed")))).rejects.toThrow("failed");
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("aborts the inner signal after the work has finished when the signal outlives the work", async () => {
+  const outer = new AbortController();
+  const inner = await withTimeout(10_000, outer.signal, async (signal) => signal, { outlivesWork: true });
+  outer.abort();
+  expect(inner.aborted).toBe(true);
 });

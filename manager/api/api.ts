@@ -213,7 +213,7 @@ async function runClusterRoute(node: NodeBackend, findRoute: RouteFinder, call: 
   const match = await findRoute(call.method, call.path);
   if (match === undefined) return pageNotFound;
   const route = withIdempotency(withAuthorization(match.route), call);
-  return await withTimeout(times.requestMs, call.signal, async (within) => {
+  const serve = async (within: AbortSignal): Promise<ApiResponse> => {
     const signal = route.streams ? call.signal : within;
     const matchedCall = { ...call, params: match.params, signal };
     for (;;) {
@@ -221,7 +221,8 @@ async function runClusterRoute(node: NodeBackend, findRoute: RouteFinder, call: 
       if (response !== undefined) return response;
       await wait(retryDelayMs, within);
     }
-  });
+  };
+  return await withTimeout(times.requestMs, call.signal, serve, { outlivesWork: true });
 }
 
 /** The delay before retrying a call after the leader was lost. */
