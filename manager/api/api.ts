@@ -11,17 +11,17 @@ import { features, loadManagerFeatures } from "../features/registry.ts";
 import { withAuthorization } from "./authz/authorize-route.ts";
 import { DeniedRequestRecorder, deniedRequestsRoute } from "./authz/denied-requests.ts";
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, NodeBackend } from "./backend.ts";
-import type { ApiLog, ApiResponse, Call, ClusterRoute } from "./call.ts";
+import { type ApiLog, type ApiResponse, bufferResponse, type Call, type ClusterRoute } from "./call.ts";
 import { localBackupRoutes } from "./cluster-backup/routes.ts";
 import { decodeForwardedCall, encodeForwardedCall } from "./compat/forwarded-call.ts";
 import { doctorRoutes } from "./doctor/route.ts";
 import { createEngine } from "./engine/engine.ts";
 import { EngineRouter } from "./engine/router.ts";
-import { hasIdempotencyKey, isIdempotent, withIdempotency } from "./forwarding/idempotency.ts";
+import { hasIdempotencyKey, isIdempotent, isRead, withIdempotency } from "./forwarding/idempotency.ts";
 import { writeOnPresumedLeader } from "./forwarding/presumed-leader.ts";
 import { pageNotFound, toErrorResponse } from "./http/error-response.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
-import { type ApiSocket, type Authenticator, createApiServer } from "./http/server.ts";
+import { type ApiSocket, type Authenticator, clientDisconnectedError, createApiServer } from "./http/server.ts";
 import type { LocalContext, LocalRoute } from "./local-route.ts";
 import { localLogRoutes } from "./logs/follow.ts";
 import { portForwardRoute } from "./port-forward/routes.ts";
@@ -254,7 +254,7 @@ async function tryClusterRoute({ node, route, call, within }: ClusterRequest): P
       // Do not retry after a NO_LEADER error from `forward`, because `forward` has already waited for a leader.
       return (
         (await readOnFollower(access, route, call)) ??
-        (await ignoreErrors(unknownOutcomeRetryCodes, () => forwardToLeader(access, call)))
+        (await ignoreErrors(unknownOutcomeRetryCodes, () => forwardToLeader(access, route, call)))
       );
   }
 }
@@ -282,8 +282,13 @@ async function readOnFollower(
   return rows && (await ignoreErrors(["NO_LEADER"], () => read(rows, call)));
 }
 
-function forwardToLeader(access: FollowerAccess, call: Call): Promise<ApiResponse> {
-  return access.forward(encodeForwardedCall(call), call.signal);
+async function forwardToLeader(access: FollowerAccess, route: ClusterRoute, call: Call): Promise<ApiResponse> {
+  const response = await access.forward(encodeForwardedCall(call), call.signal);
+  if (route.streams || isRead(call)) return response;
+  // The response to a write is short, and sending it to the client in one piece is cheaper than streaming it.
+  return await bufferResponse(Promise.resolve(response)).catch((error: unknown) => {
+    throw call.signal.aborted ? call.signal.reason : new SkeinError("OUTCOME_UNKNOWN", {}, error);
+  });
 }
 
 const leaderLostCodes: readonly ErrorCode[] = ["NO_LEADER", "OUTCOME_UNKNOWN"];
@@ -332,6 +337,6 @@ async function* streamBody({ body }: ApiResponse, cancellation: AbortController)
     if (!(body instanceof Uint8Array)) yield* body;
     else if (body.length > 0) yield body;
   } finally {
-    cancellation.abort();
+    cancellation.abort(clientDisconnectedError);
   }
 }

@@ -248,30 +248,32 @@ export class Manager {
    * MANAGER_STARTING.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
-    const first = await this.#confirmLeadership(signal);
-    if (first !== undefined) return { kind: "leader", manager: first };
+    const first = await this.#tryAccess(signal);
+    if (first !== undefined) return first;
     const timeout = AbortSignal.any([
       signal,
       this.#stopController.signal,
       AbortSignal.timeout(this.#getRemainingTimeoutMs()),
     ]);
     for (;;) {
-      // A manager that started with a full disk may have no state, but can still forward requests.
-      if (
-        this.#forwarder.remoteLeaderAddress() !== undefined &&
-        (this.store.state.cluster() !== undefined || this.isDiskFull)
-      ) {
-        return {
-          kind: "follower",
-          forward: (request, until) => this.#forwarder.forward(request, until),
-          rows: async (until) => (this.isDiskFull ? undefined : await this.#followerReads.rows(until)),
-        };
-      }
       if (timeout.aborted || isQuorumBlockedByFullDisks(this.raft.status())) throw this.#createNoLeaderError(signal);
       await this.#statusChanges.next(timeout);
-      const leader = await this.#confirmLeadership(timeout);
-      if (leader !== undefined) return { kind: "leader", manager: leader };
+      const access = await this.#tryAccess(timeout);
+      if (access !== undefined) return access;
     }
+  }
+
+  async #tryAccess(signal: AbortSignal): Promise<ClusterAccess | undefined> {
+    const leader = await this.#confirmLeadership(signal);
+    if (leader !== undefined) return { kind: "leader", manager: leader };
+    if (this.#forwarder.remoteLeaderAddress() === undefined) return undefined;
+    // A manager that started with a full disk may have no state, but can still forward requests.
+    if (this.store.state.cluster() === undefined && !this.isDiskFull) return undefined;
+    return {
+      kind: "follower",
+      forward: (request, until) => this.#forwarder.forward(request, until),
+      rows: async (until) => (this.isDiskFull ? undefined : await this.#followerReads.rows(until)),
+    };
   }
 
   /** Returns the leader's components if this manager appears to be the leader and has applied all earlier entries. */

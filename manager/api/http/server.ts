@@ -308,7 +308,7 @@ function registerRoutes(
  * One error object is shared by all requests. Clients disconnect often, and creating a new error each time would
  * capture a stack trace.
  */
-const clientDisconnectedError = new DOMException("This operation was aborted", "AbortError");
+export const clientDisconnectedError = new DOMException("This operation was aborted", "AbortError");
 
 interface IncomingCall {
   readonly request: FastifyRequest;

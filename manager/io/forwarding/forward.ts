@@ -11,6 +11,7 @@ import {
 import { managers } from "../../../proto/rpc.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
 import { isRead } from "../../api/forwarding/idempotency.ts";
+import { createCallSignal } from "../rpc/calls.ts";
 
 type ForwardCall = grpc.ServerWritableStream<skein.v1.ForwardRequest.$Properties, skein.v1.ForwardResponse.$Properties>;
 type RequestHandler = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
@@ -20,12 +21,11 @@ const partBytes = 256 * 1024;
 
 /** Runs on the leader: handles a client request that a follower forwarded. */
 export function serveForward(call: ForwardCall, handle: RequestHandler): void {
-  const cancellation = new AbortController();
-  call.on("cancelled", () => cancellation.abort(new SkeinError("UNAVAILABLE", { reason: "the client disconnected" })));
-  respond(call, handle, cancellation.signal).then(
+  const signal = createCallSignal(call);
+  respond(call, handle, signal).then(
     () => call.end(),
     (error: unknown) => {
-      if (!cancellation.signal.aborted) call.emit("error", toServiceError(toRedirectError(error)));
+      if (!signal.aborted) call.emit("error", toServiceError(toRedirectError(error)));
     },
   );
 }
@@ -100,14 +100,12 @@ export async function forwardOnce(
   const { path, requestSerialize, responseDeserialize } = managers.forward;
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { ...request, headers });
   const abort = (): void => call.cancel();
-  const combinedSignal = AbortSignal.any([signal, deposed]);
-  combinedSignal.addEventListener("abort", abort, { once: true });
-  if (combinedSignal.aborted) abort();
+  for (const each of [signal, deposed]) each.addEventListener("abort", abort, { once: true });
+  if (signal.aborted || deposed.aborted) abort();
   const parts: AsyncIterator<skein.v1.ForwardResponse.$Properties> = call[Symbol.asyncIterator]();
   try {
     const first = await parts.next();
-    combinedSignal.removeEventListener("abort", abort);
-    signal.addEventListener("abort", abort, { once: true });
+    deposed.removeEventListener("abort", abort);
     if (first.done === true) throw new SkeinError("OUTCOME_UNKNOWN", {});
     const { status, headers: responseHeaders } = first.value;
     const headerEntries = (responseHeaders ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
@@ -117,7 +115,7 @@ export async function forwardOnce(
     });
     return { kind: "answered", response: { status: status ?? 500, headers: Object.fromEntries(headerEntries), body } };
   } catch (error) {
-    combinedSignal.removeEventListener("abort", abort);
+    for (const each of [signal, deposed]) each.removeEventListener("abort", abort);
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
     const decodedError = fromServiceError(error);

@@ -80,7 +80,8 @@ export class RequestForwarder {
 
   /** Forwards a request to the leader. If the target manager has lost leadership, retries with the next leader. */
   async forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
-    const timeout = AbortSignal.any([signal, this.#options.stopped, AbortSignal.timeout(leaderTimeoutMs)]);
+    const { stopped } = this.#options;
+    const deadline = performance.now() + leaderTimeoutMs;
     for (;;) {
       const address = this.remoteLeaderAddress();
       if (address !== undefined) {
@@ -90,8 +91,8 @@ export class RequestForwarder {
         const response = await this.#handleLocally(request, signal);
         if (response !== undefined) return response;
       }
-      if (timeout.aborted) throw this.#options.noLeaderError(signal);
-      await this.#options.statusChanges.next(AbortSignal.any([timeout, AbortSignal.timeout(100)]));
+      if (signal.aborted || stopped.aborted || performance.now() >= deadline) throw this.#options.noLeaderError(signal);
+      await this.#options.statusChanges.next(AbortSignal.any([signal, stopped, AbortSignal.timeout(100)]));
     }
   }
 

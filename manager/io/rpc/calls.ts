@@ -1,3 +1,4 @@
+import type { EventEmitter } from "node:events";
 import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import { realClock } from "../../../base/io/real.ts";
@@ -160,16 +161,23 @@ export async function callLeader<Request, Response>(
 
 const retryMs = 150;
 
+/** grpc-js reports every finished call as canceled, so all calls share one error instead of capturing a stack trace. */
+const callerDisconnectedError = new SkeinError("UNAVAILABLE", { reason: "the caller disconnected" });
+
+/** Returns a signal that aborts when the call has finished or the caller has disconnected. */
+export function createCallSignal(call: EventEmitter): AbortSignal {
+  const cancellation = new AbortController();
+  call.on("cancelled", () => cancellation.abort(callerDisconnectedError));
+  return cancellation.signal;
+}
+
 /** Wraps a function as a unary handler. If the function throws, the error becomes the call's gRPC status. */
 export function unary<Request, Response>(
   handle: (request: Request, call: grpc.ServerUnaryCall<Request, Response>, signal: AbortSignal) => Promise<Response>,
 ): grpc.handleUnaryCall<Request, Response> {
   return (call, reply) => {
-    const cancellation = new AbortController();
-    call.on("cancelled", () =>
-      cancellation.abort(new SkeinError("UNAVAILABLE", { reason: "the caller disconnected" })),
-    );
-    const runHandler = async (): Promise<Response> => await handle(call.request, call, cancellation.signal);
+    const signal = createCallSignal(call);
+    const runHandler = async (): Promise<Response> => await handle(call.request, call, signal);
     runHandler().then(
       (response) => reply(null, response),
       (error: unknown) =>

@@ -108,6 +108,7 @@ export class ManagerListener {
       }
       const kind = getCallerKind(socket);
       if (kind === "anonymous" && !admitSocket(socket, this.#anonymousSockets, limits.anonymousConnectionsMax)) return;
+      if (kind === "manager") cachePeerCertificate(socket);
       if (socket.alpnProtocol === channelProtocol) onChannel(socket);
       else injectors[kind].injectConnection(socket);
     });
@@ -134,6 +135,15 @@ function admitSocket(socket: TLSSocket, open: Set<TLSSocket>, max: number): bool
   open.add(socket);
   socket.on("close", () => open.delete(socket));
   return true;
+}
+
+/**
+ * grpc-js decodes the peer's certificate again for each authorization check, which is a fifth of the cost of a
+ * follower's call. TLS 1.3 has no renegotiation, so the certificate of a connection never changes.
+ */
+function cachePeerCertificate(socket: TLSSocket): void {
+  const certificate = socket.getPeerCertificate();
+  Object.assign(socket, { getPeerCertificate: () => certificate });
 }
 
 function getCallerKind(socket: TLSSocket): CallerKind {
