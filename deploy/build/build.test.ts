@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, wr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startStub } from "../../cli/test/stub.ts";
 import { run } from "../tools/command.ts";
 
@@ -78,6 +78,19 @@ test("workers and CLI subcommands load only the code that they need", () => {
   const start = listLoadedSources("cli/main.cjs");
   expect(start).toContain("cli/run.ts");
   expect(start.filter((source) => /^node_modules|^cli(ent)?\/(stack|compose)\//.test(source))).toEqual([]);
+});
+
+test("`service ls` loads four files, and none of the slow built-in modules", async () => {
+  const preload = join(directory, "list-modules.cjs");
+  const list = "[...Object.keys(require.cache), ...process.moduleLoadList]";
+  writeFileSync(preload, `process.on("exit", () => console.error(${list}.join("\\n")));`);
+  const stub = await startStub();
+  onTestFinished(() => stub.stop());
+  const args = ["--require", preload, join(built, "cli/main.cjs"), "--host", stub.host, "service", "ls"];
+  const modules = (await run([process.execPath, ...args])).stderr.split("\n");
+  expect(modules.filter((name) => name.startsWith(built))).toHaveLength(4);
+  expect(modules).toContain("NativeModule http");
+  expect(modules.filter((name) => /^NativeModule (crypto|tls|zlib|child_process|.*undici)$/.test(name))).toEqual([]);
 });
 
 test("bundles contain only Latin-1 characters", () => {
