@@ -40,7 +40,9 @@ export async function tryClusterUnparsed(
 ): Promise<BufferedResponse & Pick<ClusterResult, "unreachableError">> {
   try {
     return await bufferResponse(
-      withTimeout(clusterTimeoutMs, call.signal, (signal) => context.cluster({ ...call, signal }), { outlivesWork: true }),
+      withTimeout(clusterTimeoutMs, call.signal, (signal) => context.cluster({ ...call, signal }), {
+        outlivesWork: true,
+      }),
     );
   } catch (cause) {
     const error = isTimeout(cause) && !call.signal.aborted ? createTimeoutError(context) : cause;

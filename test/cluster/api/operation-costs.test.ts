@@ -45,7 +45,9 @@ test("a write costs one Raft entry and one fsync per manager, and a read costs n
   const leader = assertPresent(managers[0], "the first manager");
   const none = { entries: 0, fsyncs: 0, decodedCertificates: 0, lingeringTimers: 0 };
   for (const via of managers.slice(0, 2)) {
-    const { fsyncs, ...write } = await countPerOperation(leader, (index) => createService(via, `${via.name}-${index}`, 0));
+    const { fsyncs, ...write } = await countPerOperation(leader, (index) =>
+      createService(via, `${via.name}-${index}`, 0),
+    );
     expect(write).toEqual({ entries: 1, decodedCertificates: 0, lingeringTimers: 0 });
     // A follower that falls behind stores several entries with one fsync, but a quorum stores each entry first.
     expect([2, 3]).toContain(fsyncs);

@@ -51,7 +51,9 @@ async function runRound(round: number): Promise<void> {
     });
 }
 
-test("three managers with 1 GB each run 30 services and all features", { timeout: (minutes + 15) * 60_000 }, async () => {
+test("three managers with 1 GB each run 30 services and all features", {
+  timeout: (minutes + 15) * 60_000,
+}, async () => {
   const before = await readIdentities();
   const hosts = lab.nodes;
   let peaksMb = hosts.map(() => 0);
