@@ -53,7 +53,7 @@ test("prints the route, certificate, options and ready tasks of a URL", async ()
     exitCode: 0,
     stderr: "",
     stdout: `URL:         https://shop.test/API/users?page=2
-Result:      The proxy forwards the request to shop_api as /users?page=2, if the client passes these checks: allow.
+Result:      The proxy forwards the request to shop_api as "/users?page=2", if the client passes these checks: allow.
 Route:       https://shop.test/api
 Service:     shop_api, port 3000
 Status:      ready
@@ -77,6 +77,7 @@ test("names the route that redirects, and the wildcard certificate of another se
     Certificate: { Name: "*.shop.test" },
     Tasks: [],
   });
+  expect((await run("http://shop.test")).stdout).toContain("Options:     redirect-from: www.shop.test\n");
   expect(await inspect("http://eu.shop.test")).toMatchObject({
     Location: "https://eu.shop.test/",
     Route: { ServiceName: "shop_any" },

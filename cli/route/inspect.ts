@@ -1,4 +1,5 @@
 import { requireRoute } from "../../client/compat/routes.ts";
+import { listRouteOptions } from "../../client/service/route-options.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import type { RouteCertificate, RouteInspection } from "../../model/api/route-responses.ts";
@@ -35,9 +36,6 @@ export const inspect = command({
 
 function formatInspection({ URL, Message, Route, Certificate, Tasks }: RouteInspection): readonly string[] {
   const tasks = Tasks.map(({ Name, Node, Address }) => `${Name} on ${Node} (${Address})`).sort(compareNatural);
-  const options = Object.entries(Route?.Options ?? {}).flatMap(([key, value]) =>
-    value.split("\n").flatMap((line) => (line.trim() === "" ? [] : `${key}: ${line}`)),
-  );
   const fields: Readonly<Record<string, readonly string[]>> = {
     URL: [URL],
     Result: [Message],
@@ -47,7 +45,7 @@ function formatInspection({ URL, Message, Route, Certificate, Tasks }: RouteInsp
       Status: [Route.Status],
     }),
     Certificate: Certificate === undefined ? [] : [formatCertificate(Certificate)],
-    Options: options,
+    Options: Route === undefined ? [] : listRouteOptions(Route),
     Tasks: tasks,
     Problems: Route?.Problems ?? [],
   };

@@ -206,6 +206,15 @@ describe("routes", () => {
     await user.waitForText("GET shop.example.com/orders/503/<img src=x>");
   });
 
+  test("shows a route's options as text, and no edit link, to a read-only user", async () => {
+    cluster.endpoint.caller = { name: "vera", role: "view" };
+    addRoutes(cluster);
+    await open("/routes");
+    await user.waitForText("rate-limit: 100/10s");
+    await user.waitForText("response-headers: X-Note: <img src=x>");
+    expect(await page.getByRole("link", { name: /^Edit route/ }).count()).toBe(0);
+  });
+
   test("fits a phone screen and passes the accessibility checks in both themes", async () => {
     addRoutes(cluster);
     await open();

@@ -10,7 +10,11 @@ export function addRoutes(cluster: MemoryCluster): void {
   const { manager } = cluster.endpoint;
   const node = sample.node("n1", "w1");
   const routes = {
-    web: { host: "shop.example.com,*.preview.example.com" },
+    web: {
+      host: "shop.example.com,*.preview.example.com",
+      "rate-limit": "100/10s",
+      "response-headers": "Strict-Transport-Security: max-age=31536000; includeSubDomains\nX-Note: <img src=x>",
+    },
     api: { host: "a-rather-long-host-name.eu-central.example.com", path: "/v1/orders" },
     blog: { host: "blog.example.com", tls: "off", maintenance: "true" },
   };
@@ -27,7 +31,10 @@ export function addRoutes(cluster: MemoryCluster): void {
   const message = "the A record points to 203.0.113.9, which is not a node of this cluster: correct the record";
   const failure = { code: "wrong-a-record", message, at: sample.at, retryAt: sample.at + 60_000 } as const;
   cluster.write([
-    put("node", { ...node, ...(node.description && { description: { ...node.description, proxy: {} } }) }),
+    put("node", {
+      ...node,
+      ...(node.description && { description: { ...node.description, hasRouteOptions: true, proxy: {} } }),
+    }),
     ...services.flatMap((service) => [
       put("service", service),
       put("task", sample.task(`${service.id}1`, service, { nodeId: asId("n1") })),

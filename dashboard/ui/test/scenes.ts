@@ -293,7 +293,7 @@ async function tourStandby(tour: Tour, cluster: MemoryCluster): Promise<void> {
 async function tourRoutes(tour: Tour, cluster: MemoryCluster): Promise<void> {
   addRoutes(cluster);
   await signIn(tour, cluster);
-  await tour.showPages({ list: "/routes", requests: "/services/web/requests" });
+  await tour.showPages({ list: "/routes", requests: "/services/web/requests", options: "/services/web/edit?route=" });
 }
 
 /** The terminal and the file browser, with simulated responses of the Docker Engine. */

@@ -1,4 +1,4 @@
-import { type FormEvent, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { type ReactNode, type RefObject, useEffect, useMemo, useRef, useState } from "react";
 import { Link, Redirect, useLocation, useSearch } from "wouter";
 import type { Service } from "../../../../model/api/responses.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
@@ -13,7 +13,8 @@ import type { Editor } from "./inputs.tsx";
 import { LeaveGuard } from "./leave-guard.tsx";
 import { ConcurrentChangeNotice, Notice, ReviewDialog } from "./review.tsx";
 import { Sections } from "./sections.tsx";
-import { blankSpec, type Form as FormState, toForm } from "./spec/form.ts";
+import { blankSpec, type Form as FormState, getRows, toForm } from "./spec/form.ts";
+import { routes } from "./spec/lists.ts";
 import { formErrorLocation, validateForm } from "./spec/validate.ts";
 import type { ImageOptions, SavedService } from "./submit.ts";
 import { useChoices } from "./use-choices.ts";
@@ -42,6 +43,8 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
     if (step.kind === "editing" && Object.keys(step.errors).length > 0) element.current?.reportValidity();
   }, [step]);
 
+  useRequestedRoute(element, original);
+
   const change = (part: Partial<Draft>): void => {
     submission.edit();
     setDraft({ ...draft, ...part });
@@ -58,7 +61,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
         parents={[["Services", "/services"], ...(service === undefined ? [] : [[base.Name, path] as const])]}
         status={isStopped(base) && <Badge tone="off">stopped</Badge>}
       />
-      <Form ref={element} onSubmit={submission.review} onInvalidCapture={revealInvalidField}>
+      <Form ref={element} onSubmit={submission.review} onInvalidCapture={expandSections}>
         {concurrent !== undefined && step.kind === "editing" && <ConcurrentChangeNotice {...concurrent} />}
         <Basics {...{ base, editor, imageOptions }} setImageOptions={(options) => change({ imageOptions: options })} />
         <Sections editor={editor} original={original} />
@@ -104,8 +107,21 @@ function useBlankForm(): FormState {
   return useState(() => withStack(toForm(blankSpec), stack, [...networks.values()]))[0];
 }
 
-/** The browser can focus an invalid field only if the sections around it are expanded. */
-function revealInvalidField({ target }: FormEvent): void {
+/** Expands and focuses the options of the route that the URL names, as in "?route=admin". */
+function useRequestedRoute(element: RefObject<HTMLFormElement | null>, form: FormState): void {
+  const name = new URLSearchParams(useSearch()).get("route");
+  const [index] = useState(() => getRows(form, routes).findIndex(({ values }) => values["name"] === name));
+  useEffect(() => {
+    const summary = element.current?.querySelectorAll<HTMLElement>(".routes-row summary")[index];
+    if (summary === undefined) return;
+    expandSections({ target: summary });
+    summary.focus();
+    summary.closest(".routes-row")?.scrollIntoView();
+  }, [element, index]);
+}
+
+/** The browser can focus a field only if the sections around it are expanded. */
+function expandSections({ target }: { readonly target: EventTarget }): void {
   let details = target instanceof Element ? target.closest("details") : undefined;
   for (; details; details = details.parentElement?.closest("details")) details.open = true;
 }

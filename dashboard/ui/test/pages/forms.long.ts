@@ -1,5 +1,6 @@
 import type { Locator } from "playwright-core";
 import { beforeEach, expect, test } from "vitest";
+import { joinCommand } from "../../../../manager/plan/scenario/leader.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
@@ -95,6 +96,35 @@ test("creates a service in a stack, and escapes HTML in user-supplied text", asy
       },
     },
   });
+});
+
+test("opens a route's options from the route list, and saves them without changing the other route", async () => {
+  planned.play("rm shop_proxy", "work"); // This service publishes port 443, which HTTP routes need.
+  const { description, ...join } = joinCommand("m1", "manager");
+  await cluster.endpoint.manager.submit({ ...join, description: { ...description, hasRouteOptions: true } });
+  const route = ["host=a.test", "port=80", "tls=off"];
+  const labels = [...route, ...[...route, "path=/api", "max-body=1m"].map((label) => `api.${label}`)];
+  await updateWeb(...labels.map((label) => `--label-add=skein.http.${label}`));
+  const before = getService().spec.Labels;
+  await open("/routes");
+  await link("Edit route http://a.test/api").click();
+  const visible = (label: string): Locator => field(label).filter({ visible: true });
+  await visible("Rate limit").fill("often");
+  await page.getByRole("button", { name: /^Review/ }).click();
+  await expectError(visible("Rate limit"), /such as 100\/10s/);
+  await visible("Rate limit").fill("5/s");
+  await visible("Maximum request body").fill("");
+  await visible("Response headers").fill("X-A: 1\nServer:");
+  expect(await review()).toContain("No tasks are replaced");
+  await user.press("Apply changes", page.getByRole("dialog"));
+  await expect
+    .poll(() => getService().spec.Labels)
+    .toEqual({
+      ...before,
+      "skein.http.api.max-body": undefined,
+      "skein.http.api.rate-limit": "5/s",
+      "skein.http.api.response-headers": "X-A: 1\nServer:",
+    });
 });
 
 test("sends no update for an unedited form, and keeps the tasks and the image digest when only the replica count changes", async () => {

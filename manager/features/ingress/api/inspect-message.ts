@@ -34,7 +34,7 @@ function describeAction({ request, action, route, routesOfHost }: ResolvedReques
     case "forward": {
       const checks = accessKeys.filter((key) => route?.Options?.[key] !== undefined);
       const condition = checks.length === 0 ? "" : `, if the client passes these checks: ${checks.join(", ")}`;
-      return `The proxy forwards the request to ${service} as ${action.target}${condition}.`;
+      return `The proxy forwards the request to ${service} as "${action.target}"${condition}.`;
     }
     case "redirect":
       return `The proxy redirects to ${action.location} with status 308.`;

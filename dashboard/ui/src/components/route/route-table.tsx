@@ -1,5 +1,7 @@
+import { Pencil } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { listRouteOptions } from "../../../../../client/service/route-options.ts";
 import type {
   RouteStatus,
   RouteSummary,
@@ -7,6 +9,7 @@ import type {
   TrafficResponse,
 } from "../../../../../model/api/route-responses.ts";
 import { getServicePath } from "../../data/navigation.ts";
+import { usePermission } from "../../data/permission.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Badge, LoadingOrError, type Tone } from "../common.tsx";
 import { formatPercent } from "../format.ts";
@@ -27,11 +30,12 @@ const columns = {
   URL: "5fr",
   Service: "2fr",
   Status: "8.5rem",
-  Backends: "5.5rem",
-  Certificate: "9.5rem",
-  Requests: "5.5rem",
+  Backends: "6rem",
+  Certificate: "9.25rem",
+  Requests: "6rem",
   Latency: "5rem",
-  "5xx": "4.5rem",
+  "5xx": "4rem",
+  Actions: "2.75rem",
 };
 
 /** Shows the routes of one service, or of all services. */
@@ -81,6 +85,9 @@ interface RouteRowProps {
 
 function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
   const { RequestsPerSecond: rate, LatencyMs: latency, Responses5xxPerSecond: errors = 0 } = traffic ?? {};
+  const servicePath = getServicePath({ id: route.ServiceID, name: route.ServiceName });
+  const mayEdit = usePermission("deploy", route.Stack);
+  const options = listRouteOptions(route);
   return (
     <tr>
       <th scope="row">
@@ -91,9 +98,7 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
         ))}
       </th>
       <td>
-        <Link href={`${getServicePath({ id: route.ServiceID, name: route.ServiceName })}/requests`}>
-          {route.ServiceName}
-        </Link>
+        <Link href={`${servicePath}/requests`}>{route.ServiceName}</Link>
       </td>
       <td>
         <Badge tone={tones[route.Status]}>{route.Status.replace("-", " ")}</Badge>
@@ -105,6 +110,27 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
       <td>{rate !== undefined && `${Number(rate.toFixed(rate < 10 ? 1 : 0))}/s`}</td>
       <td>{latency !== undefined && `${Math.round(latency)} ms`}</td>
       <td>{rate !== undefined && rate > 0 && formatPercent(Math.min(1, errors / rate))}</td>
+      <td className="actions">
+        {mayEdit && (
+          <Link
+            className="button icon"
+            href={`${servicePath}/edit?route=${route.Name}`}
+            aria-label={`Edit route ${route.URLs[0]}`}
+            title="Edit route"
+          >
+            <Pencil />
+          </Link>
+        )}
+      </td>
+      {options.length > 0 && (
+        <td className="route-options" colSpan={Object.keys(columns).length}>
+          <ul aria-label="Options">
+            {options.map((option) => (
+              <li key={option}>{option}</li>
+            ))}
+          </ul>
+        </td>
+      )}
       {route.Problems.length > 0 && (
         <td className={`route-problems said is-${tones[route.Status]}`} colSpan={Object.keys(columns).length}>
           {route.Problems.join("\n")}
