@@ -20,7 +20,7 @@ const staticChecks: readonly Step[] = [
   { name: "dead-code", what: "no unused code", command: ["knip", "--no-progress"] },
   { name: "page-types", what: "TypeScript of the dashboard", command: ["tsc", "-p", "dashboard/ui/tsconfig.json"] },
   { name: "lint", what: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
-  { name: "generated", what: "protobuf code matches the .proto files", command: ["node", "test/generated.ts"] },
+  { name: "generated", what: "generated code matches its sources", command: ["node", "test/generated.ts"] },
 ];
 
 const unitQuick: Step = {

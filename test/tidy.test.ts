@@ -76,6 +76,26 @@ test.each(["manager", "worker"])("a feature in %s/features is imported only by i
   expect(wrong).toEqual([]);
 });
 
+test("the orchestrator's code names no optional feature, except in the listed files", () => {
+  const core = /^(scheduler|manager\/(store|plan|assign|control|io|api))\//;
+  // A backup of the cluster state is part of the core.
+  const featureNames =
+    /model\/(backup|labels\/features)\/|backup(Run|Target|Schedule|Job)|restic|acme|\bstandbys?\(|\/standby|autoscal(?!eStatus")|\.follow\?|service\/follow|\balerts\(/i;
+  const found = files.filter(
+    ({ file, text }) => core.test(file) && !isTest(file) && featureNames.test(withoutComments(text)),
+  );
+  expect(found.map(({ file }) => file).sort()).toEqual([
+    "manager/control/service/held-update.ts", // Edits of backup labels also apply to the serving spec.
+    "manager/control/service/revision.ts", // A rollback keeps the autoscaler's replica count.
+    "manager/control/service/service.ts", // So does an update.
+    "manager/control/size-limits.ts", // The limit applies to the autoscaler's maximum.
+    "manager/plan/apply-actions.ts", // An automatic rollback keeps the autoscaler's replica count.
+    "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
+    "manager/plan/outage.ts", // An outage report names the standby copy.
+    "manager/store/feature-tables.ts",
+  ]);
+});
+
 test("the pure code of a manager feature imports no values from code with side effects", () => {
   // These two files only assemble a feature from its parts.
   const isEntryPoint = (file: string): boolean => /\/(feature|manager)\.ts$/.test(file);

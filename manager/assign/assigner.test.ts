@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { managerFeatures } from "../control/test/features.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
 
@@ -15,7 +16,7 @@ const collect = runInNewContext("gc") as () => void;
 test("releases the cached items of a network when the network is removed", async () => {
   const script = new ScenarioRunner();
   const { world } = script;
-  const assigner = new Assigner(() => world.state);
+  const assigner = new Assigner(() => world.state, managerFeatures);
   world.onApplied = (changes) => {
     assigner.onCommit(changes);
     for (const { id } of world.state.nodes()) assigner.getAssignments(id);
@@ -61,7 +62,7 @@ describe("registry credentials", () => {
 
   /** Returns the registry password that Docker Engine would receive for each image that the node's tasks use. */
   function passwords(world: ScenarioRunner["world"]): Record<string, string | undefined> {
-    const own = new Assigner(() => world.state).getAssignments(asId("m1"))?.own ?? [];
+    const own = new Assigner(() => world.state, managerFeatures).getAssignments(asId("m1"))?.own ?? [];
     const tasks = [...own.values()].filter((item) => item.kind === "task");
     const read = (auth: string) => JSON.parse(Buffer.from(auth, "base64url").toString()).password;
     return Object.fromEntries(

@@ -1,6 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { hasCapability } from "../../model/compat/capabilities.ts";
-import { isIngressNode } from "../../model/http/ingress-node.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
@@ -18,8 +17,8 @@ import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
 import { type Drain, findNewlyStoppingTasks, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
+import type { FeatureAssignments, ProxyAssignments } from "./feature-assignments.ts";
 import { buildNodeItems, getAssignedTasks, ItemCache } from "./node-items.ts";
-import { ProxyPart } from "./proxy-part.ts";
 import {
   buildEndpointItem,
   buildIngressItems,
@@ -75,6 +74,7 @@ interface NetworkPart {
  */
 export class Assigner {
   readonly #view: () => IndexedView;
+  readonly #features: readonly FeatureAssignments[];
   readonly #guard: FaultGuard;
   #cachedView: IndexedView | undefined;
   #cache = new ItemCache();
@@ -83,7 +83,7 @@ export class Assigner {
   readonly #networks = new Map<NetworkId, NetworkPart>();
   readonly #drainingTaskIds = new Set<TaskId>();
   readonly #proxyDrainingTaskIds = new Set<TaskId>();
-  #proxy: ProxyPart;
+  #proxy: ProxyAssignments | undefined;
   #peers = new SharedPart();
   #ingress = new SharedPart();
 
@@ -91,10 +91,14 @@ export class Assigner {
    * `onInternalError` is called when an item cannot be built. Such a failure indicates a bug. Nodes then keep their
    * current version of the shared item.
    */
-  constructor(view: () => IndexedView, onInternalError: (error: Error) => void = () => undefined) {
+  constructor(
+    view: () => IndexedView,
+    features: readonly { readonly assignments?: FeatureAssignments }[],
+    onInternalError: (error: Error) => void = () => undefined,
+  ) {
     this.#view = view;
+    this.#features = features.flatMap(({ assignments }) => assignments ?? []);
     this.#guard = new FaultGuard(onInternalError);
-    this.#proxy = new ProxyPart(this.#guard);
   }
 
   /** Returns undefined if the node is not in the cluster. */
@@ -108,21 +112,15 @@ export class Assigner {
     // traffic in plaintext.
     const isExcludedFromMesh = isMeshEncrypted(view.cluster()) && !hasCapability(view.node(nodeId), "encryption");
     const shared = [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks];
-    if (isExcludedFromMesh || !this.#runsProxy(nodeId)) return { own: own.items, shared };
-    return { own: own.items, shared: [...shared, this.#proxy.part], proxy: this.#proxy.part };
-  }
-
-  #runsProxy(id: NodeId): boolean {
-    const view = this.#view();
-    const node = this.#proxy.isEmpty ? undefined : view.node(id);
-    return node !== undefined && isIngressNode(node, view.has("node", "ingress", "selected"));
+    const proxy = isExcludedFromMesh ? undefined : this.#proxy?.getPart(view, nodeId);
+    return proxy === undefined ? { own: own.items, shared } : { own: own.items, shared: [...shared, proxy], proxy };
   }
 
   /** Call after every applied entry. Returns the nodes whose assignments may have changed. */
   onCommit(changes: readonly AppliedChange[]): AffectedNodes {
     if (this.#resetIfReplaced()) return { nodes: new Set(), deferrable: new Set(), affectsAll: true, canWait: false };
     const view = this.#view();
-    const affected = new AssignmentChanges(view, changes, this.#guard);
+    const affected = new AssignmentChanges(view, changes, this.#guard, this.#features);
     const nodes = new Set(affected.own);
     for (const id of affected.affectsAllNodes ? this.#nodeItems.keys() : affected.own) this.#staleNodeIds.add(id);
     const [peers, ingress] = [this.#peers.version, this.#ingress.version];
@@ -131,8 +129,7 @@ export class Assigner {
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
     const deferrable = new Set([...readers.deferrable].filter((id) => !nodes.has(id)));
-    for (const id of [...affected.peers, ...affected.downStates]) this.#proxy.setNode(id, view.node(id));
-    const isProxyChanged = this.#refreshProxy(view, affected);
+    const isProxyChanged = this.#proxy?.update(view, affected.rows, affected.services.keys()) === true;
     const isUrgent =
       isProxyChanged || affected.affectsAllNodes || affected.hasNewKey || this.#ingress.version !== ingress;
     return {
@@ -179,14 +176,6 @@ export class Assigner {
     return this.#drainingTaskIds.has(item.id) ? { ...item, isDraining: true } : item;
   }
 
-  /** Rebuilds the proxy assignments. Returns true if the assignments or the set of ingress nodes have changed. */
-  #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
-    const { version } = this.#proxy.part;
-    const routedServiceIds = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
-    this.#proxy.refresh(view, new Set([...affected.routes, ...routedServiceIds]));
-    return this.#proxy.part.version !== version || (affected.hasNewIngressSelection && !this.#proxy.isEmpty);
-  }
-
   /** Whether the node is down or removed, and therefore receives no assignments. */
   isDown(id: NodeId): boolean {
     return (this.#view().node(id)?.status.state ?? "down") === "down";
@@ -208,12 +197,7 @@ export class Assigner {
     for (const service of view.find("service", "trait", "ingress")) {
       for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }
-    this.#proxy = new ProxyPart(this.#guard);
-    for (const node of view.nodes()) this.#proxy.setNode(node.id, node);
-    this.#proxy.refresh(
-      view,
-      view.find("service", "trait", "routed").map(({ id }) => id),
-    );
+    this.#proxy = this.#features.find(({ createProxy }) => createProxy)?.createProxy?.(view, this.#guard);
     return true;
   }
 
@@ -247,7 +231,7 @@ export class Assigner {
           ) ?? [],
       ),
     );
-    const items = buildNodeItems(view, node, { memory: this.#cache, guard }).map((item) =>
+    const items = buildNodeItems(view, node, { memory: this.#cache, guard, features: this.#features }).map((item) =>
       item.kind === "task" ? this.#withDrainFlags(item) : item,
     );
     return { items: new Map(items.map((item) => [getItemKey(item), item])), networks: [...networks] };

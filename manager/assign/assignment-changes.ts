@@ -1,10 +1,7 @@
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
-import type { Change } from "../../model/cluster/view.ts";
 import { getPathMtu } from "../../model/compat/nodes.ts";
-import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
-import type { StoredImage } from "../../model/image/image.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -15,12 +12,12 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
-import { getNetworks, referenceKey } from "../store/index.ts";
+import { getNetworks } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { findImageNodes } from "./image-items.ts";
+import type { FeatureAssignments, RowChange } from "./feature-assignments.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getIngressPorts, getPublishOptions, isReady } from "./shared-items.ts";
@@ -35,8 +32,6 @@ export class AssignmentChanges {
   readonly own = new Set<NodeId>();
   /** Nodes that were added or removed, or whose address has changed. */
   readonly peers = new Set<NodeId>();
-  /** Nodes that have been marked as down, or are no longer down. */
-  readonly downStates = new Set<NodeId>();
   readonly networks = new Set<NetworkId>();
   /** For each network, the tasks that joined the network, left the network, or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
@@ -47,25 +42,24 @@ export class AssignmentChanges {
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** The keys of the ingress ports that were removed from the changed services. */
   readonly removedPorts = new Set<string>();
-  /**
-   * The services whose HTTP routes or certificates may have changed. Backend changes are tracked in `services` instead.
-   */
-  readonly routes = new Set<ServiceId>();
-  /** True if a node has gained or lost the label that selects the ingress nodes. */
-  hasNewIngressSelection = false;
-  /** The old and new versions of the changed images. */
-  readonly #images: StoredImage[] = [];
+  readonly rows: readonly RowChange[];
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
 
-  constructor(view: IndexedView, changes: readonly AppliedChange[], guard: FaultGuard) {
+  constructor(
+    view: IndexedView,
+    changes: readonly AppliedChange[],
+    guard: FaultGuard,
+    features: readonly FeatureAssignments[],
+  ) {
     this.#view = view;
     this.#guard = guard;
-    for (const { change, before } of changes) {
-      // The old and new rows belong to the same table, but TypeScript cannot infer that.
-      guard.make(change.row ?? before ?? change, () => this.#collect({ ...change, before } as RowChange));
-    }
-    if (this.#images.length > 0) for (const id of findImageNodes(view, this.#images)) this.own.add(id);
+    // The old and new rows belong to the same table, but TypeScript cannot infer that.
+    this.rows = changes.map(({ change, before }) => ({ ...change, before }) as RowChange);
+    for (const pair of this.rows) guard.make(pair.row ?? pair.before ?? pair, () => this.#collect(pair));
+    for (const { findAffectedNodes } of features)
+      for (const id of guard.make({ id: "features" }, () => findAffectedNodes?.(view, this.rows)) ?? [])
+        this.own.add(id);
   }
 
   #collect(pair: RowChange): void {
@@ -84,10 +78,7 @@ export class AssignmentChanges {
           this.#markNodeAddressChanged(asId(pair.id));
         if (pair.row && pair.before && getUnderlayFingerprint(pair.row) !== getUnderlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
-        if ((pair.row?.status.state === "down") !== (pair.before?.status.state === "down"))
-          this.downStates.add(asId(pair.id));
         this.#collectKeyChange(pair.row, pair.before);
-        if (isIngressCandidate(pair.row) !== isIngressCandidate(pair.before)) this.hasNewIngressSelection = true;
         return;
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
@@ -96,53 +87,16 @@ export class AssignmentChanges {
       case "task":
         this.#collectTaskChange(pair.row, pair.before);
         return;
-      case "image":
-        this.#images.push(...[pair.row, pair.before].filter((row) => row !== undefined));
-        return;
-      case "layerUpload":
-        for (const row of [pair.row, pair.before]) if (row !== undefined) this.own.add(row.nodeId);
-        return;
-      case "backupRun":
-        if (pair.row?.job?.id === pair.before?.job?.id) return;
-        for (const run of [pair.row, pair.before]) if (run?.nodeId !== undefined) this.own.add(run.nodeId);
-        return;
       case "network":
         this.networks.add(asId(pair.id));
         return;
       default:
-        this.#collectProxyFileChange(pair);
-    }
-  }
-
-  #collectProxyFileChange(pair: RowChange): void {
-    for (const { id } of this.#findFileUsers(pair)) this.routes.add(id);
-  }
-
-  #findFileUsers(pair: RowChange): readonly Service[] {
-    switch (pair.table) {
-      case "certificate": {
-        const isSameChain = pair.row?.issued?.chain === pair.before?.issued?.chain;
-        return isSameChain ? [] : this.#view.find("service", "host", (pair.row ?? pair.before)?.host ?? "");
-      }
-      case "ingress": {
-        // Changing the DNS provider affects all routes, because the provider determines whether wildcard certificates
-        // are used instead of per-host certificates.
-        const isSameProvider = pair.row?.settings.dnsProvider === pair.before?.settings.dnsProvider;
-        return isSameProvider ? [] : this.#view.find("service", "trait", "routed");
-      }
-      case "secret":
-      case "config":
-        // The content of a secret or config cannot change while it is in use. However, a route may refer to a missing
-        // secret or config. If that object is created again, the route must be rebuilt.
-        return this.#view.find("service", "routeReference", referenceKey(pair.table, pair.row?.spec.Name ?? ""));
-      default:
-        return [];
+        return;
     }
   }
 
   #collectRouteChange(id: ServiceId, row: Service | undefined, before: Service | undefined): void {
     if (getRoutes(row).length + getRoutes(before).length === 0) return;
-    this.routes.add(id);
     // Task assignments include the ports of the service's routes. Rebuild the task assignments if those ports change.
     if (row?.specVersion === before?.specVersion && getRoutePortsFingerprint(row) === getRoutePortsFingerprint(before))
       return;
@@ -217,12 +171,6 @@ export class AssignmentChanges {
   }
 }
 
-type RowChange = Change extends infer One
-  ? One extends { row?: infer Row }
-    ? One & { readonly before?: Row }
-    : never
-  : never;
-
 /** The root CA certificates that nodes must trust. */
 function getTrustedRootsKey(cluster: Cluster | undefined): string {
   return cluster?.rootMoveMs === undefined ? "" : getTrustedRoots(cluster);
@@ -266,10 +214,6 @@ function getRoutePortsFingerprint(service: Service | undefined): string {
   const specs = service === undefined ? [] : [service.spec, service.previousSpec ?? service.spec];
   const ports = specs.map((spec) => getServiceSettings(spec).routes.map(({ name, port }) => [name, port]));
   return JSON.stringify([ports, service?.previousSpecVersion, service?.olderRoutePorts]);
-}
-
-function isIngressCandidate(node: Node | undefined): boolean {
-  return node !== undefined && isSelectedForIngress(node);
 }
 
 function getIngressKeys(service: Service | undefined): readonly string[] {

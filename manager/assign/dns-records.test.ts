@@ -8,6 +8,7 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../overlay-net/desired-state.ts";
 import { buildZone, lookUpAddresses, lookUpPointer } from "../../overlay-net/dns/zone.ts";
+import { managerFeatures } from "../control/test/features.ts";
 import { joinCommand, nodeStatus } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
@@ -23,7 +24,7 @@ let assigner: Assigner;
 
 beforeEach(() => {
   script = new ScenarioRunner();
-  assigner = new Assigner(() => script.world.state);
+  assigner = new Assigner(() => script.world.state, managerFeatures);
   script.world.onApplied = (changes) => {
     assigner.onCommit(changes);
     assigner.getAssignments(asId("m1"));

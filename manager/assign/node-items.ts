@@ -3,6 +3,7 @@ import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { hasCapability } from "../../model/compat/capabilities.ts";
 import { getEncryptionFor } from "../../model/compat/nodes.ts";
 import { listOptionalPorts, withHttpRoutePorts } from "../../model/http/route-ports.ts";
+import { findTaskImage, needsImageStore } from "../../model/image/lookup.ts";
 import { parseLogArchiveSize } from "../../model/logs/archive.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
@@ -19,9 +20,8 @@ import {
 } from "../../model/task/assignment.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
-import { listBackupJobs } from "./backup-items.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { buildImageItems, withStoredImage } from "./image-items.ts";
+import type { FeatureAssignments } from "./feature-assignments.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
@@ -64,38 +64,37 @@ interface BuildContext {
 export function buildNodeItems(
   view: IndexedView,
   node: Node,
-  { memory, guard }: BuildContext,
+  { memory, guard, features }: BuildContext & { readonly features: readonly FeatureAssignments[] },
 ): readonly AssignmentItem[] {
   const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
-  const backupJobs = guard.make(node, () => listBackupJobs(view, node.id)) ?? [];
-  const scratchTasks = backupJobs.flatMap(({ scratchTask }) => scratchTask ?? []);
+  const featureTasks = features.flatMap(({ listTasks }) => guard.make(node, () => listTasks?.(view, node)) ?? []);
+  const buildItem = (task: Task): TaskItem =>
+    withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)));
+  const context = { tasks: [...activeTasks, ...featureTasks], buildTaskItem: buildItem, guard };
   return [
     buildSelfItem(view, node, guard),
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
-      const item = withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
+      const item = buildItem(task);
       const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
       if (service === undefined || ports === item.ports) return item;
       const optionalPorts = guard.make(task, () => listOptionalPorts(service, task)) ?? [];
       return { ...item, ports, ...(optionalPorts.length > 0 && { optionalPorts }) };
     }),
     ...buildHostPortItems(view, activeTasks, guard),
-    ...buildImageItems(view, node, [...activeTasks, ...scratchTasks]),
-    ...buildSecretAndConfigItems(view, [...activeTasks, ...scratchTasks], { memory, guard }),
-    ...backupJobs.map(({ item, scratchTask: task }) =>
-      task === undefined
-        ? item
-        : {
-            ...item,
-            scratchTask: withStoredImage(
-              view,
-              node,
-              memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)),
-            ),
-          },
-    ),
+    ...buildSecretAndConfigItems(view, context.tasks, { memory, guard }),
+    ...features.flatMap(({ buildItems }) => buildItems?.(view, node, context) ?? []),
   ];
+}
+
+/**
+ * Adds the digest of a stored image to the task's assignment, if the image store has an image that the task may pull.
+ */
+export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
+  const image = hasCapability(node, "imageStore") ? findTaskImage(view, item) : undefined;
+  if (image === undefined) return item;
+  return { ...item, storedImage: image.id, ...(!needsImageStore(view, item) && { isImageCached: true }) };
 }
 
 /**

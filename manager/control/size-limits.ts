@@ -2,7 +2,7 @@ import { invalid, precondition } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import { newlyExceedsLimit } from "../../model/compat/services.ts";
-import { parseAutoscale } from "../../model/labels/autoscale.ts";
+import { parseAutoscale } from "../../model/labels/features/autoscaling.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";

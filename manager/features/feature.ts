@@ -1,20 +1,25 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
-import type { Explanation } from "../../model/api/responses.ts";
+import type { Explanation, Service as ServiceResponse } from "../../model/api/responses.ts";
+import type { SuspendedWork } from "../../model/cluster/backup.ts";
 import type { Command } from "../../model/cluster/command.ts";
-import type { View } from "../../model/cluster/view.ts";
+import type { TableName, View } from "../../model/cluster/view.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
+import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { ManagerBackend, NodeBackend } from "../api/backend.ts";
 import type { ClusterRoute } from "../api/call.ts";
+import type { DoctorPort } from "../api/doctor/run.ts";
 import type { LocalRoute } from "../api/local-route.ts";
+import type { FeatureAssignments } from "../assign/feature-assignments.ts";
 import type { CommandTable } from "../control/commands/definition.ts";
 import type { Context } from "../control/context.ts";
 import type { Controller, LeaderPort } from "../io/controller/controller.ts";
 import type { ManagerMonitor, MonitorPort } from "../io/monitor.ts";
 import type { Draft } from "../store/draft.ts";
+
 /**
  * The part of a feature that every node loads, because every node serves the API. Keep its imports small. Each feature
  * exports this object from `NAME/feature.ts`.
@@ -27,10 +32,14 @@ export interface Feature {
   readonly createLocalRoutes?: () => readonly LocalRoute[];
   /** Returns warnings for the response to a request that creates or updates a service. */
   readonly getSpecWarnings?: (spec: ServiceSpec) => readonly string[];
+  /** Returns additional fields for `docker service inspect`, or undefined if the service does not use the feature. */
+  readonly inspect?: (service: Service) => Partial<ServiceResponse> | undefined;
   /** Returns additional fields for `skein service explain`. */
   readonly explain?: (view: View, service: Service, now: Instant) => Partial<Explanation>;
   /** Problems appear in the dashboard, and are sent as alerts. */
   readonly findServiceProblems?: (view: View, service: Service, now: Instant) => readonly Problem[];
+  /** Tables that affect service problems, although their rows have no `serviceId`. */
+  readonly problemTables?: readonly TableName[];
   readonly findClusterProblems?: (view: View, now: Instant) => readonly Problem[];
   readonly findNotices?: (view: View, now: Instant) => readonly Notice[];
   /** Imports the function that renders the leader's metrics in the Prometheus text format. */
@@ -48,6 +57,11 @@ export interface ManagerFeature {
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
   /** Discards the work that was in progress when a backup of the cluster state was taken. */
   readonly onClusterRestore?: (draft: Draft, now: Instant) => void;
+  /** Returns the work that a restored cluster must suspend, because the original cluster may still be running. */
+  readonly findWorkToSuspend?: (view: View) => SuspendedWork | undefined;
+  /** Adds checks of one node to a `skein doctor` run. */
+  readonly checkNode?: (node: Node, doctor: DoctorPort) => Promise<void>;
+  readonly assignments?: FeatureAssignments;
   /** The kinds of channel that one node may open to another node. Unlisted kinds are denied. */
   readonly channels?: Record<string, ChannelAuthorizer>;
   /** Handles the `cacheImage` RPC on the leader. */

@@ -5,7 +5,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
-import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
+import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";
 import type { Network } from "../../model/network/network.ts";
 import { isCanaryPhase, isHeld, isReplica } from "../../model/release/hold.ts";

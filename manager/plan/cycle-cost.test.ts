@@ -6,6 +6,7 @@ import type { Availability } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { Assigner } from "../assign/assigner.ts";
+import { managerFeatures } from "../control/test/features.ts";
 import { createDraft } from "../store/draft.ts";
 import type { IndexName } from "../store/index.ts";
 import { BaseView, type HiddenRowPredicate } from "../store/reads.ts";
@@ -92,7 +93,7 @@ class Cluster {
       return view;
     };
     this.world = new TestLeader({ wrapView: look });
-    this.#assigner = new Assigner(() => look(this.world.state));
+    this.#assigner = new Assigner(() => look(this.world.state), managerFeatures);
     const names = Array.from({ length: nodes }, (_, index) => `w${index + 1}`);
     this.world.turn(names.map((name) => joinCommand(name, "worker")));
     this.world.observe(...names.map((name) => nodeStatus(asId(name), "ready")));

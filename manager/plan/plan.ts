@@ -3,6 +3,7 @@ import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
+import { findOperatedService } from "../../model/operation/operation.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
@@ -272,10 +273,9 @@ function getScope(
   for (const change of changes) {
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
-    // An update or a release command waits for backup runs, and its status names the run.
-    const run = change.table === "backupRun" ? change.row : undefined;
-    if (run?.service !== undefined && run.state !== draft.before("backupRun", run.id)?.state)
-      services.add(run.service.id);
+    // An update or a release command waits for other operations, and its status names them.
+    const operated = findOperatedService(change, draft);
+    if (operated !== undefined) services.add(operated);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // If a task on an overcommitted node changes, reconcile that node. The task may have freed capacity for the tasks
     // that did not fit (marked `crowded`).

@@ -7,6 +7,7 @@ import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
 import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.ts";
 import { Assigner } from "../assign/assigner.ts";
+import { managerFeatures } from "../control/test/features.ts";
 import { joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 
 /*
@@ -20,7 +21,7 @@ let assigner: Assigner;
 
 beforeEach(() => {
   world = new TestLeader();
-  assigner = new Assigner(() => world.state);
+  assigner = new Assigner(() => world.state, managerFeatures);
   world.onApplied = (changes) => {
     assigner.onCommit(changes);
     assigner.getAssignments(m1);

@@ -1,12 +1,9 @@
 import type { NetworkId } from "../../base/id.ts";
-import { backupLabel } from "../../model/backup/policy.ts";
-import { isUnfinished } from "../../model/backup/run.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { getStandbyPolicy } from "../../model/labels/standby.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, listActiveSpecs } from "../../model/release/hold.ts";
@@ -16,6 +13,7 @@ import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
+import { type FeatureTrait, featureIndexes, getFeatureTraits } from "./feature-tables.ts";
 import type { IndexKeyGetter } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */
@@ -86,18 +84,7 @@ export const indexes = {
     absent: ({ isDeleted, isChosen, content }) => (isDeleted || (isChosen && content === "empty") ? "yes" : undefined),
   },
   volumeReport: {},
-  image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },
-  layerUpload: { node: (upload) => upload.nodeId },
-  alert: {},
-  backupTarget: {},
-  backupSchedule: {},
-  standby: {},
-  backupRun: {
-    state: (run) => (isUnfinished(run) ? "unfinished" : undefined),
-    node: (run) => (isUnfinished(run) ? run.nodeId : undefined),
-  },
-  ingress: {},
-  certificate: {},
+  ...featureIndexes,
   grant: { credential: (grant) => grant.credential.digest },
   audit: {},
   keyedChange: {},
@@ -146,25 +133,14 @@ function publishedPorts(service: Service): readonly PortConfig[] {
  */
 function getTraits(
   service: Service,
-): readonly (
-  | "everywhere"
-  | "balanced"
-  | "ingress"
-  | "routed"
-  | "moving"
-  | "movable"
-  | "backedUp"
-  | "standby"
-  | "removed"
-)[] {
+): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "moving" | "movable" | FeatureTrait | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
   return [
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isAutoRebalanced ? (["balanced"] as const) : []),
-    ...(listActiveSpecs(service).some(({ Labels }) => backupLabel.to in Labels) ? (["backedUp"] as const) : []),
-    ...(getStandbyPolicy(service.spec) === undefined ? [] : (["standby"] as const)),
+    ...getFeatureTraits(service),
     ...(isMoveInProgress(service.move) ? (["moving"] as const) : []),
     ...(movesVolumesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),

@@ -1,23 +1,17 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
-import type { BackupRun, BackupSchedule } from "../../model/backup/run.ts";
-import type { BackupTarget } from "../../model/backup/target.ts";
 import type { Grant } from "../../model/cluster/access.ts";
-import type { Alert } from "../../model/cluster/alert.ts";
 import type { AuditBatch } from "../../model/cluster/audit.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { IdempotencyRecord } from "../../model/cluster/idempotency.ts";
 import type { Rows, TableName, View } from "../../model/cluster/view.ts";
 import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
-import type { SiteCertificate } from "../../model/http/certificate.ts";
-import { type Ingress, ingressId } from "../../model/http/ingress.ts";
-import type { LayerUpload, StoredImage } from "../../model/image/image.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
-import type { Standby } from "../../model/volume/standby.ts";
-import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
+import { FeatureView } from "./feature-tables.ts";
+import { addressKey, type IndexName, indexes, nameKey, tableNames } from "./index.ts";
 import { type IndexingMode, Table } from "./table.ts";
 
 /**
@@ -45,39 +39,15 @@ export type HiddenRowPredicate<Name extends TableName> = (row: Rows[Name]) => bo
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };
 
 export function emptyTables(indexed: IndexingMode): Tables {
-  return {
-    cluster: new Table(indexes.cluster, indexed),
-    node: new Table(indexes.node, indexed),
-    service: new Table(indexes.service, indexed),
-    task: new Table(indexes.task, indexed),
-    network: new Table(indexes.network, indexed),
-    secret: new Table(indexes.secret, indexed),
-    config: new Table(indexes.config, indexed),
-    volume: new Table(indexes.volume, indexed),
-    volumeReport: new Table(indexes.volumeReport, indexed),
-    image: new Table(indexes.image, indexed),
-    layerUpload: new Table(indexes.layerUpload, indexed),
-    alert: new Table(indexes.alert, indexed),
-    backupTarget: new Table(indexes.backupTarget, indexed),
-    backupSchedule: new Table(indexes.backupSchedule, indexed),
-    standby: new Table(indexes.standby, indexed),
-    backupRun: new Table(indexes.backupRun, indexed),
-    ingress: new Table(indexes.ingress, indexed),
-    certificate: new Table(indexes.certificate, indexed),
-    grant: new Table(indexes.grant, indexed),
-    audit: new Table(indexes.audit, indexed),
-    keyedChange: new Table(indexes.keyedChange, indexed),
-  };
+  const tables = tableNames.map((name) => [name, new Table<never>(indexes[name], indexed)]);
+  return Object.fromEntries(tables) as Tables; // The cast is safe because each table gets its own indexes.
 }
 
 /**
  * Implements View on top of four generic read methods. The committed state and transactions need to provide only these
  * four methods.
  */
-export abstract class BaseView implements IndexedView {
-  abstract get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
-  abstract all<Name extends TableName>(table: Name): Iterable<Rows[Name]>;
-  abstract find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][];
+export abstract class BaseView extends FeatureView implements IndexedView {
   abstract has<Name extends TableName>(
     table: Name,
     index: IndexName<Name>,
@@ -151,48 +121,6 @@ export abstract class BaseView implements IndexedView {
   }
   servicesMounting(source: string): Iterable<Service> {
     return this.find("service", "volume", source);
-  }
-  image(digest: string): StoredImage | undefined {
-    return this.get("image", digest);
-  }
-  images(): Iterable<StoredImage> {
-    return this.all("image");
-  }
-  layerUploads(): Iterable<LayerUpload> {
-    return this.all("layerUpload");
-  }
-  backupTarget(name: string): BackupTarget | undefined {
-    return this.get("backupTarget", name);
-  }
-  backupTargets(): Iterable<BackupTarget> {
-    return this.all("backupTarget");
-  }
-  standby(id: string): Standby | undefined {
-    return this.get("standby", id);
-  }
-  standbys(): Iterable<Standby> {
-    return this.all("standby");
-  }
-  backupSchedule(id: string): BackupSchedule | undefined {
-    return this.get("backupSchedule", id);
-  }
-  backupRuns(): Iterable<BackupRun> {
-    return this.all("backupRun");
-  }
-  unfinishedBackupRuns(): Iterable<BackupRun> {
-    return this.find("backupRun", "state", "unfinished");
-  }
-  alerts(): Iterable<Alert> {
-    return this.all("alert");
-  }
-  ingress(): Ingress | undefined {
-    return this.get("ingress", ingressId);
-  }
-  certificate(id: string): SiteCertificate | undefined {
-    return this.get("certificate", id);
-  }
-  certificates(): Iterable<SiteCertificate> {
-    return this.all("certificate");
   }
   grants(): Iterable<Grant> {
     return this.all("grant");

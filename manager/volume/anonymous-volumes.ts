@@ -1,4 +1,4 @@
-import { getBackupPolicy } from "../../model/backup/policy.ts";
+import { getBackupPolicy } from "../../model/labels/features/backups.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { OutsideData } from "../../model/service/outside-data.ts";
 import { formatVolumeIgnoreLabel, listPaths, omitIgnoredData } from "../../model/service/outside-data.ts";

@@ -1,7 +1,7 @@
-import { backupLabel } from "../../model/backup/policy.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../model/cluster/volume.ts";
+import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isOutdatedCopy } from "../../model/volume/mark.ts";
 import { isComplete } from "../../model/volume/standby.ts";

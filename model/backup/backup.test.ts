@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { serviceSpec } from "../../manager/plan/scenario/spec.ts";
+import { parseBackupPolicy } from "../labels/features/backups.ts";
 import { applyTargetRequest, parseJobReport, parseSnapshotList } from "../parse/backup/messages.ts";
 import type { TargetRequest } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
-import { parseBackupPolicy } from "./policy.ts";
 import { parseRetention, selectRetainedBackups } from "./retention.ts";
 import { findBackups, findNewestBackup, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
 

@@ -1,8 +1,8 @@
 import { omit } from "../../base/collections.ts";
+import { backupLabel, backupLabels, getBackupPolicy } from "../labels/features/backups.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { volumeIgnoreLabel } from "../service/outside-data.ts";
 import type { ServiceSpec } from "../service/spec.ts";
-import { backupLabel, backupLabels, getBackupPolicy } from "./policy.ts";
 
 /*
  * The backup labels describe the volumes and programs of one version. During a held update, a running version that has

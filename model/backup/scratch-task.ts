@@ -1,9 +1,9 @@
 import { asId } from "../../base/id.ts";
 import { newMeta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
+import { backupLabel } from "../labels/features/backups.ts";
 import { getServingService } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
-import { backupLabel } from "./policy.ts";
 import type { BackupRun } from "./run.ts";
 
 /**

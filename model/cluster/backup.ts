@@ -45,3 +45,5 @@ export interface RestoredNode {
    */
   readonly IsReplaced: boolean;
 }
+
+export type SuspendedWork = Pick<RestoreResult, "SuspendedOrders" | "SuspendedBackups" | "SuspendedFollow">;

@@ -1,7 +1,6 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import { backupLabels, parseBackupPolicy } from "../backup/policy.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
@@ -13,13 +12,11 @@ import { isJob } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { validateVolumeMove, volumeMoveKeepLabel, volumeMoveLabel } from "../volume/move-labels.ts";
 import { affinityLabels, validateAffinity } from "./affinity.ts";
-import { autoscaleLabels, validateAutoscale } from "./autoscale.ts";
-import { followLabel, validateFollow } from "./follow.ts";
+import { featureLabelGroups } from "./features/list.gen.ts";
 import { isValidPublishOn, publishIpv6Label, publishOnLabel, stickyLabel } from "./load-balancing.ts";
 import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
 import { scheduleLabels, validateSchedule } from "./schedule.ts";
 import { labelNames, pullLabel, takePortsLabel } from "./service.ts";
-import { standbyLabels, validateStandby } from "./standby.ts";
 import { stoppedLabel } from "./stopped.ts";
 import { validateMinAvailable } from "./update-order.ts";
 import { validateVolumeAffinity, volumeAffinityLabel } from "./volume-affinity.ts";
@@ -64,8 +61,8 @@ export function validateLabelLength(subject: string, value: string, maxLength: n
 }
 
 /** Service labels whose valid values depend on other parts of the spec. */
-interface LabelGroup {
-  /** Omitted if `model/labels/service.ts` has a rule for each of the labels. */
+export interface LabelGroup {
+  /** Omitted if `rules` has a rule for each of the labels. */
   readonly names?: readonly string[];
   /** Throws INVALID, and names the label. */
   readonly validate: (spec: ServiceSpec) => unknown;
@@ -78,15 +75,12 @@ interface LabelGroup {
 const labelGroups: readonly LabelGroup[] = [
   { names: scheduleLabels, validate: (spec) => validateSchedule(spec.Labels, isJob(spec)) },
   { validate: rejectRoutesOfJob },
-  { names: [followLabel], validate: validateFollow },
   { names: [volumeAffinityLabel], validate: validateVolumeAffinity },
   { validate: validateVolumeMove },
-  { names: Object.values(standbyLabels), validate: validateStandby },
-  { names: backupLabels, validate: parseBackupPolicy },
   { names: affinityLabels, validate: validateAffinity },
   { validate: validateMinAvailable },
-  { names: autoscaleLabels, validate: validateAutoscale },
   { names: [...Object.values(canaryLabels), ...Object.values(releaseLabels)], validate: validateReleaseLabels },
+  ...featureLabelGroups,
 ];
 
 function rejectRoutesOfJob(spec: ServiceSpec): void {

@@ -3,7 +3,7 @@ import { type Canary, parseCanary } from "../release/canary.ts";
 import { parseReleaseCommand, type ReleaseCommand } from "../release/release-command.ts";
 import type { SharedSpec } from "../service/service.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
-import { type Autoscale, parseAutoscale } from "./autoscale.ts";
+import { type Autoscale, parseAutoscale } from "./features/autoscaling.ts";
 import { isSticky, parsePublishOn, usesIpv6Relay } from "./load-balancing.ts";
 import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";

@@ -1,6 +1,6 @@
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
-import type { View } from "../cluster/view.ts";
+import type { Change, View } from "../cluster/view.ts";
 import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { getHostname } from "../node/description.ts";
 import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
@@ -51,6 +51,15 @@ export interface Operation {
 
 /** The stored objects from which operations are derived. */
 export type OperationView = Pick<View, "node" | "tasksOfService" | "unfinishedBackupRuns">;
+
+/** Returns the service whose operations the change affects, other than through the service's own row and tasks. */
+export function findOperatedService(
+  change: Change,
+  draft: { before(table: "backupRun", id: string): BackupRun | undefined },
+): ServiceId | undefined {
+  const run = change.table === "backupRun" ? change.row : undefined;
+  return run !== undefined && run.state !== draft.before("backupRun", run.id)?.state ? run.service?.id : undefined;
+}
 
 export function listOperations(view: OperationView, service: Service): readonly Operation[] {
   const mayHaveRuns = hasEverHad(service, ({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));

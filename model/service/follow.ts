@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import { parseFollowInterval } from "../labels/follow.ts";
+import { parseFollowInterval } from "../labels/features/follow.ts";
 import { isStopped } from "../labels/stopped.ts";
 import type { OperationView } from "../operation/operation.ts";
 import { findBlocker } from "../operation/overlap.ts";

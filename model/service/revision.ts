@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
 import { getUpdateFailure, withRegistryBoundAuth } from "../compat/services.ts";
-import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
+import { parseAutoscale, withReplicas } from "../labels/features/autoscaling.ts";
 import { dependsOnLabel } from "../labels/stack.ts";
 import { withStoppedLabel } from "../labels/stopped.ts";
 import { getRequestedService } from "../release/hold.ts";

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
-import type { ScaleState } from "../labels/autoscale.ts";
+import type { ScaleState } from "../labels/features/autoscaling.ts";
 import type { UpdateHold } from "../release/hold.ts";
 import type { StandaloneState } from "../task/standalone.ts";
 import type { VolumeMove } from "../volume/move.ts";

@@ -1,6 +1,6 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
-import { getStandbyPolicy } from "../labels/standby.ts";
+import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { getMode } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";

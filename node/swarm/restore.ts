@@ -5,9 +5,7 @@ import {
   findPredecessor,
   isManager,
   listScheduledJobs,
-  usesAcme,
-  usesBackups,
-  usesTagFollowing,
+  listWorkToSuspend,
 } from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
 import { loadManagerFeatures } from "../../manager/features/registry.ts";
@@ -65,13 +63,17 @@ export async function prepareRestore(
     ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),
   };
   const { manager, ...node } = await buildFirstManagerJoinCommand(identity, request.availability, options);
-  const result = buildResult(state, { request, node, address: manager.address });
+  const features = await loadManagerFeatures();
+  const result = listWorkToSuspend(state, features).reduce<RestoreResult>(
+    (merged, work) => Object.assign(merged, work),
+    buildResult(state, { request, node, address: manager.address }),
+  );
   const draft = createDraft(state);
   const context = {
     now: options.clock.now(),
     mint: <Kind extends string>() => newId<Kind>(options.random),
     voters: [],
-    features: await loadManagerFeatures(),
+    features,
   };
   const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;
   execute(draft, { ...command, by: "an admin of that node" }, context);
@@ -133,9 +135,6 @@ function buildResult(
     Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
       .length,
     SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
-    ...(usesAcme(backup) && { SuspendedOrders: true }),
-    ...(usesBackups(backup) && { SuspendedBackups: true }),
-    ...(usesTagFollowing(backup) && { SuspendedFollow: true }),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({

@@ -50,6 +50,7 @@ export class Leader {
     this.now = now;
     this.assigner = new Assigner(
       () => this.state,
+      managerFeatures,
       (error) => this.log.push(error.message),
     );
   }

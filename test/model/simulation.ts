@@ -52,7 +52,7 @@ export class ClusterSimulation {
   constructor(options: SimulationOptions) {
     this.#script = new ScenarioRunner(options);
     this.#world = this.#script.world;
-    this.#assigner = new Assigner(() => this.#world.state);
+    this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
     this.#world.onApplied = (changes) => this.#checkEntry(changes);
     this.#storage = options.hasStorage === true ? new Storage(this.#world) : undefined;
     this.#addWorker(asId("m1"));
@@ -172,7 +172,7 @@ export class ClusterSimulation {
     if (this.#storage?.isMarked !== true) return;
     this.#backup.onRestore?.();
     world.state = restoreState(this.#backup.rows, world.state.index + 1_000_000);
-    this.#assigner = new Assigner(() => world.state);
+    this.#assigner = new Assigner(() => world.state, managerFeatures);
     const node = { ...joinCommand("m2", "manager"), availability: "drain" } as const;
     const draft = createDraft(world.state);
     adoptBackup(

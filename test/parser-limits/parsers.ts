@@ -24,7 +24,7 @@ import { parseJoinToken } from "../../manager/ca/join-token.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
 import { getRouteLabel, routeKeys } from "../../model/http/route.ts";
 import { affinityLabels, validateAffinity } from "../../model/labels/affinity.ts";
-import { autoscaleLabels, validateAutoscale } from "../../model/labels/autoscale.ts";
+import { autoscaleLabels, validateAutoscale } from "../../model/labels/features/autoscaling.ts";
 import { publishOnLabel } from "../../model/labels/load-balancing.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { scheduleLabels, validateSchedule } from "../../model/labels/schedule.ts";

@@ -1,4 +1,4 @@
-import { parseAutoscale } from "../../../model/labels/autoscale.ts";
+import { parseAutoscale } from "../../../model/labels/features/autoscaling.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";

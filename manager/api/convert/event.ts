@@ -28,21 +28,6 @@ interface EventDescription {
 
 function describeChange({ change, before, by }: CommittedChange): EventDescription | undefined {
   switch (change.table) {
-    case "task":
-    case "audit":
-    case "alert":
-    case "backupTarget":
-    case "backupSchedule":
-    case "standby":
-    case "backupRun":
-    case "ingress":
-    case "certificate":
-    case "volume":
-    case "volumeReport":
-    case "image":
-    case "layerUpload":
-    case "keyedChange":
-      return undefined;
     case "cluster":
       // Emit an event only if a user made the change. The cluster object also holds internal state, which the managers
       // update automatically.
@@ -80,6 +65,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
         ({ spec }) => spec.Name,
         () => ({}),
       );
+    default:
+      return undefined;
   }
 }
 

@@ -3,7 +3,6 @@ import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
-import { findFollowProblems } from "../../../model/service/follow-problem.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
@@ -29,7 +28,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
   };
   const { endpoint } = service;
   const previous = options.wasLastUpdateNoOp ? getRequestedService(service).spec : service.previousSpec;
-  return buildResponse<answer.Service>({
+  return buildResponse<Omit<answer.Service, "AutoscaleStatus" | "FollowStatus">>({
     ...convertMeta(service.id, service.meta),
     Spec: formatSpec(getRequestedService(service).spec),
     PreviousSpec: previous && formatSpec(previous),
@@ -46,8 +45,6 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
             })),
     }),
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
-    AutoscaleStatus: convertAutoscaleStatus(service),
-    FollowStatus: convertFollowStatus(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     JobStatus: convertJob(service),
   });
@@ -62,21 +59,6 @@ export function convertUpdate({ updateStatus: update }: Service): answer.UpdateS
     Message: update.message,
     Phase: update.hold?.phase,
     ReleaseTaskID: (update.hold ?? update.failedHold)?.releaseTaskId,
-  });
-}
-
-function convertAutoscaleStatus({ scale }: Service): answer.Service["AutoscaleStatus"] {
-  if (scale?.chosen === undefined) return undefined;
-  return { ChangedAt: formatRfc3339(scale.chosen.at), Message: scale.chosen.reason };
-}
-
-function convertFollowStatus(service: Service): answer.Service["FollowStatus"] {
-  if (service.follow === undefined) return undefined;
-  const { update, rolledBack = [] } = service.follow;
-  return buildResponse<NonNullable<answer.Service["FollowStatus"]>>({
-    UpdatedAt: formatOptionalRfc3339(update?.at),
-    RolledBack: rolledBack,
-    Message: findFollowProblems(service)[0]?.cause,
   });
 }
 

@@ -14,8 +14,9 @@ import { splitHostPort } from "../../../model/network/host-port.ts";
 import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
-import { clockQuery, doctorQuery, resticCheckQuery } from "../../../model/parse/node-queries.ts";
+import { clockQuery, doctorQuery } from "../../../model/parse/node-queries.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
+import { loadManagerFeatures } from "../../features/registry.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ClockReading, checkClocks } from "./clocks.ts";
 import { evaluateProbes } from "./evaluate.ts";
@@ -29,8 +30,19 @@ export interface DoctorOptions {
   readonly signal: AbortSignal;
 }
 
+/** The part of a run that a feature's check may use. */
+export interface DoctorPort extends Pick<DoctorOptions, "manager"> {
+  readonly report: Report;
+  readonly request: <Request, Reply, Result>(
+    node: Node,
+    query: NodeQuery<Request, Reply, Result>,
+    request: Request,
+    timeoutMs: number,
+  ) => Promise<Result>;
+}
+
 const maxConcurrentGroups = 16;
-const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000, restic: 15_000 } as const;
+const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
 
 /** Runs connectivity tests between the given nodes. */
 export async function runDoctor(nodes: readonly Node[], options: DoctorOptions): Promise<DoctorReport> {
@@ -140,20 +152,9 @@ class DoctorRun {
     await runOnAllNodes((node) => this.#runStep(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);
     evaluateProbes(results, manager.view(), this.report);
-    const hasBackupTarget = [...manager.view().backupTargets()].length > 0;
-    if (hasBackupTarget) await Promise.all([...results.keys()].map((node) => this.#checkRestic(node)));
-  }
-
-  async #checkRestic(node: Node): Promise<void> {
-    if (resticCheckQuery.isUnsupportedBy(this.#options.manager.queryClientOf(node.id))) {
-      const cause = "runs an older version of Skein, so restic was not tested";
-      return this.report.add("restic", [node], { cause, fix: "upgrade the node", isWarning: true });
-    }
-    const problem = await this.#request(node, resticCheckQuery, null, stepTimeoutsMs.restic).then(
-      () => undefined,
-      (error: unknown) => ({ cause: "cannot run backups or restores", fix: getErrorMessage(error) }),
-    );
-    this.report.add("restic", [node], problem);
+    const port: DoctorPort = { manager, report: this.report, request: this.#request.bind(this) };
+    for (const { checkNode } of await loadManagerFeatures())
+      if (checkNode !== undefined) await Promise.all([...results.keys()].map((node) => checkNode(node, port)));
   }
 
   async #readClock(node: Node): Promise<void> {

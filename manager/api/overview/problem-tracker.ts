@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { features } from "../../features/registry.ts";
 import type { CommittedChange } from "../backend.ts";
 import { findNodeProblems, findServiceProblems, sortBySeverity } from "./problem.ts";
 
@@ -22,15 +23,12 @@ export class ProblemTracker {
   #lastFullScanAt = 0;
 
   add({ change, before }: CommittedChange): void {
-    // Re-evaluate all services when a certificate or a backup schedule changes. A stored certificate does not list the
-    // services that use it, and a backup schedule may belong to the cluster rather than to a service.
-    if (change.table === "certificate" || change.table === "backupSchedule")
+    if (features.some(({ problemTables }) => problemTables?.includes(change.table)))
       this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
     if (change.table === "node") this.#hasNodeChanges = true;
     if (change.table === "service") this.#changedServices.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
     const row = change.row ?? before;
-    if ((change.table === "task" || change.table === "standby") && row !== undefined && "serviceId" in row)
-      this.#changedServices.add(row.serviceId);
+    if (row !== undefined && "serviceId" in row) this.#changedServices.add(row.serviceId);
   }
 
   /** Returns the current problems. `rows` is the full cluster state, and `view` is the part visible to the client. */

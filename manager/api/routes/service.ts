@@ -1,5 +1,6 @@
 import type { Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import type * as answer from "../../../model/api/responses.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
@@ -14,7 +15,7 @@ import { respondCreated } from "../command-route.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { convertWarnings } from "../convert/meta.ts";
 import { convertRuns } from "../convert/runs.ts";
-import { convertService } from "../convert/service.ts";
+import { convertService, type ServiceOptions } from "../convert/service.ts";
 import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
@@ -38,8 +39,14 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
   const view = manager.view();
   const services = listVisibleServices(view).filter((service) => matches(service, filters));
   return jsonList(services, (service) =>
-    convertService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
+    inspectService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
   );
+}
+
+function inspectService(service: Service, options: ServiceOptions): answer.Service {
+  const response = convertService(service, options);
+  for (const { inspect } of features) if (inspect !== undefined) Object.assign(response, inspect(service));
+  return response;
 }
 
 function matches(service: Service, filters: Filters): boolean {
@@ -80,7 +87,7 @@ function withSpecWarnings(manager: ReadBackend, spec: ServiceSpec, result: Comma
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
   const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
-  return json(200, convertService(service, { insertDefaults, wasLastUpdateNoOp: manager.wasLastUpdateNoOp(service) }));
+  return json(200, inspectService(service, { insertDefaults, wasLastUpdateNoOp: manager.wasLastUpdateNoOp(service) }));
 }
 
 export async function handleUpdateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {

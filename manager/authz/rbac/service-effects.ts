@@ -1,8 +1,8 @@
 import { omit } from "../../../base/collections.ts";
-import { backupLabel, backupLabels } from "../../../model/backup/policy.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { followLabel } from "../../../model/labels/follow.ts";
+import { backupLabel, backupLabels } from "../../../model/labels/features/backups.ts";
+import { followLabel } from "../../../model/labels/features/follow.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getRequestedService, listConfigs } from "../../../model/release/hold.ts";
 import { releaseLabels } from "../../../model/release/release-command.ts";

@@ -1,12 +1,12 @@
 import { asId } from "../../../base/id.ts";
-import { backupLabel } from "../../../model/backup/policy.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listNewReferences } from "../../../model/http/claims.ts";
 import { getIngressSecretNames } from "../../../model/http/ingress.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
-import { parseFollowInterval } from "../../../model/labels/follow.ts";
+import { backupLabel } from "../../../model/labels/features/backups.ts";
+import { parseFollowInterval } from "../../../model/labels/features/follow.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { listConfigs } from "../../../model/release/hold.ts";

@@ -1,9 +1,8 @@
+import type { SuspendedWork } from "../../../model/cluster/backup.ts";
 import type { CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getFollowInterval } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -40,36 +39,14 @@ export function adoptBackup(
     const { expectedVolumes } = getVolumeStoreBinding(draft, task, task.nodeId);
     if (expectedVolumes !== undefined) draft.put("task", { ...task, expectedVolumes });
   }
-  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || usesTagFollowing(draft))
+  if (listScheduledJobs(draft).length > 0 || listWorkToSuspend(draft, context.features).length > 0)
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
 }
 
-/**
- * Whether any service obtains certificates through ACME. If so, a restored cluster must not order certificates while
- * the original cluster may still be running.
- */
-export function usesAcme(view: View): boolean {
-  const hasAutoRoute = ({ spec }: Service): boolean =>
-    getServiceSettings(spec).routes.some(({ tls }) => tls.kind === "auto");
-  return view.ingress()?.acmeAccount !== undefined || [...view.services()].some(hasAutoRoute);
-}
-
-/**
- * Whether the cluster uses backups. If so, a restored cluster must not write or remove backups while the original
- * cluster may still be running.
- */
-export function usesBackups(view: View): boolean {
-  return [...view.backupTargets()].length > 0;
-}
-
-/**
- * Whether any service updates automatically when its image tag changes. A restored cluster must not resume these
- * updates immediately, because the original cluster may have deployed a newer image and run its release command after
- * the backup.
- */
-export function usesTagFollowing(view: View): boolean {
-  return [...view.services()].some((service) => getFollowInterval(service) !== undefined);
+/** Returns the scheduled work of features that a restore of this cluster state suspends. */
+export function listWorkToSuspend(view: View, features: Context["features"]): readonly SuspendedWork[] {
+  return features.flatMap(({ findWorkToSuspend }) => findWorkToSuspend?.(view) ?? []);
 }
 
 export function resumeSchedules(draft: Draft): CommandResult {

@@ -10,6 +10,7 @@ import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
+import { managerFeatures } from "../test/features.ts";
 
 const capableNode = { problem: "" };
 const incapableNode = { problem: "install it" };
@@ -174,7 +175,7 @@ test("requires encryption-capable nodes for all tasks while the routing mesh is 
 });
 
 function follow(harness: Swarm) {
-  const assigner = new Assigner(() => harness.state);
+  const assigner = new Assigner(() => harness.state, managerFeatures);
   const urgent: boolean[] = [];
   harness.onApplied = (changes) => urgent.push(!assigner.onCommit(changes).canWait);
   const assigned = (node: string, key: string) =>

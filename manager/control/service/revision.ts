@@ -2,7 +2,7 @@ import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getAutomaticRollback } from "../../../model/compat/services.ts";
-import { keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
+import { keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import {

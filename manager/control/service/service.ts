@@ -5,7 +5,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { compareSpecsSafely, withRegistryBoundAuth } from "../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
-import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
+import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHostOrNoneNetwork } from "../../../model/network/local.ts";

@@ -1,5 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
-import { clamp } from "../../../model/labels/autoscale.ts";
+import { clamp } from "../../../model/labels/features/autoscaling.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";

@@ -1,6 +1,6 @@
 import type { ServiceId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/autoscale.ts";
+import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
 import { done, requireRow } from "../../control/check.ts";

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../../model/backup/job.ts";
-import { type BackupPolicy, backupLabel } from "../../../model/backup/policy.ts";
 import { type BackupDescription, formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { type BackupPolicy, backupLabel } from "../../../model/labels/features/backups.ts";
 import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeName } from "../../../model/node/description.ts";

@@ -1,4 +1,4 @@
-import { getBackupPolicy } from "../../../model/backup/policy.ts";
+import { getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import {
   formatVolumeIgnoreLabel,
   listPaths,

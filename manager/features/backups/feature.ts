@@ -10,6 +10,7 @@ export const backups: Feature = {
   createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes()],
   getSpecWarnings: getBackupWarnings,
   findServiceProblems: findServiceBackupProblems,
+  problemTables: ["backupSchedule"],
   findClusterProblems: (view, now) =>
     [...view.backupTargets()].flatMap((target) => findClusterBackupProblems(view, target, now)),
   loadMetrics: () => import("./api/metrics.ts"),

@@ -1,4 +1,6 @@
 import type { ManagerFeature } from "../feature.ts";
+import { checkRestic } from "./api/doctor.ts";
+import { assignments } from "./assignments.ts";
 import { commands } from "./control/commands.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
 import { rejectUnknownTarget } from "./control/targets.ts";
@@ -12,4 +14,8 @@ export const managerFeature: ManagerFeature = {
     return [];
   },
   onClusterRestore: dropUnfinishedRuns,
+  // Both clusters would write backups to the same repositories, and prune them.
+  findWorkToSuspend: (view) => ([...view.backupTargets()].length > 0 ? { SuspendedBackups: true } : undefined),
+  checkNode: checkRestic,
+  assignments,
 };

@@ -1,18 +1,18 @@
 import type { Instant } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { Problem } from "../../../model/api/live.ts";
+import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../../model/backup/run.ts";
+import { isInFuture } from "../../../model/backup/stored-backup.ts";
+import type { BackupTarget } from "../../../model/backup/target.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import {
   type BackupPolicy,
   backupLabel,
   getBackupOverdueTime,
   getBackupPolicy,
   parseBackupPolicy,
-} from "../../../model/backup/policy.ts";
-import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../../model/backup/run.ts";
-import { isInFuture } from "../../../model/backup/stored-backup.ts";
-import type { BackupTarget } from "../../../model/backup/target.ts";
-import type { Labels } from "../../../model/cluster/meta.ts";
-import type { View } from "../../../model/cluster/view.ts";
+} from "../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";

@@ -1,11 +1,11 @@
 import { precondition } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
-import { backupLabel, getBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";

@@ -1,3 +1,4 @@
+import { getFollowInterval } from "../../../model/service/follow.ts";
 import { createEngine } from "../../api/engine/engine.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
@@ -15,4 +16,9 @@ export const managerFeature: ManagerFeature = {
       }),
     ];
   },
+  // The original cluster may have deployed a newer image, and run its release command, after the backup.
+  findWorkToSuspend: (view) =>
+    [...view.services()].some((service) => getFollowInterval(service) !== undefined)
+      ? { SuspendedFollow: true }
+      : undefined,
 };

@@ -1,6 +1,7 @@
 import { blobDownloadChannel } from "../../../model/image/node-protocol.ts";
 import type { ComponentPort } from "../../api/backend.ts";
 import type { ManagerFeature } from "../feature.ts";
+import { assignments } from "./assignments.ts";
 import { authorizeBlobDownload } from "./blob-channel.ts";
 import { commands } from "./control/commands.ts";
 import { ImageCacheCoordinator } from "./io/cache-coordinator.ts";
@@ -13,4 +14,5 @@ export const managerFeature: ManagerFeature = {
   createControllers: (port) => [createImageController(port)],
   channels: { [blobDownloadChannel]: authorizeBlobDownload },
   cacheImage: (leader, from, request, signal) => leader.getComponent(createCoordinator).handle(from, request, signal),
+  assignments,
 };

@@ -4,6 +4,7 @@ import type { BackupRun } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { explainService } from "../../plan/explain.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
 import { createDraft } from "../../store/draft.ts";
@@ -16,6 +17,7 @@ beforeEach(() => {
   scenario = new ImageScenario();
   assigner = new Assigner(
     () => scenario.world.state,
+    managerFeatures,
     (error) => expect.unreachable(error.message),
   );
   scenario.world.onApplied = (changes) => assigner.onCommit(changes);

@@ -13,6 +13,7 @@ export const ingress: Feature = {
     return Routes.length > 0 ? { Routes } : {};
   },
   findServiceProblems: findRouteCertificateProblems,
+  problemTables: ["certificate"],
   findClusterProblems: findProxyProblems,
   loadMetrics: () => import("./api/metrics.ts"),
 };

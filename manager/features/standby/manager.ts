@@ -1,5 +1,5 @@
 import { listManagersWithout, requireCapability } from "../../../model/compat/capabilities.ts";
-import { getStandbyPolicy, standbyLabels } from "../../../model/labels/standby.ts";
+import { getStandbyPolicy, standbyLabels } from "../../../model/labels/features/standby.ts";
 import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
 import { type StandbyDataRequest, standbyDataChannel } from "../../../model/volume/standby-protocol.ts";
 import type { ManagerFeature } from "../feature.ts";

@@ -5,7 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { describeMissingCapability, lacksCapability } from "../../../model/compat/capabilities.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { getStandbyPolicy } from "../../../model/labels/standby.ts";
+import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";

@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { formatAge } from "../../../base/duration.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/standby.ts";
+import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { CompleteStandby, Standby } from "../../../model/volume/standby.ts";
 import { listSlots } from "../../operations/slots.ts";

@@ -7,6 +7,7 @@ import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { DataPlaneSync } from "../../../worker/io/network/data-plane-sync.ts";
 import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { DrainCoordinator } from "./drains.ts";
 import { NodeQueryClient } from "./node-queries.ts";
@@ -61,7 +62,7 @@ function createCluster(webOptions = "") {
   run("create caller network=blue constraint=node.hostname==w2", "work");
   const nodes = { m1: new TestNode(), w1: new TestNode(), w2: new TestNode(), w3: new TestNode() };
   const nodeOf = (id: NodeId): TestNode => nodes[id as keyof typeof nodes];
-  let assigner = new Assigner(() => script.world.state);
+  let assigner = new Assigner(() => script.world.state, managerFeatures);
   const update = (id: NodeId): void => nodeOf(id).receive(assigner.getAssignments(id));
   const send = async (ms: number): Promise<void> => {
     for (const [id, node] of Object.entries(nodes)) if (node.isConnected) update(asId(id));
@@ -75,7 +76,7 @@ function createCluster(webOptions = "") {
   };
   const changeLeader = (): void => {
     drains.close();
-    assigner = new Assigner(() => script.world.state);
+    assigner = new Assigner(() => script.world.state, managerFeatures);
     drains = new DrainCoordinator({ assigner, queryClientOf, update });
   };
   const countDraining = (): number =>

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { drainTimeoutMs, type ProxyDrainRequest, proxyDrainTimeoutMs } from "../../../model/task/drain.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { RouteScenario, route } from "../../plan/scenario/routes.ts";
 import { DrainCoordinator } from "./drains.ts";
 
@@ -17,7 +18,7 @@ function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, chan
   const scenario = new RouteScenario();
   scenario.runAll(`create web replicas=${replicas} constraint=node.hostname==w1 ${options}`.trim(), "work");
   const w2 = { reply };
-  const assigner = new Assigner(() => scenario.world.state);
+  const assigner = new Assigner(() => scenario.world.state, managerFeatures);
   const queryClientOf = (node: NodeId) => ({
     supports: () => true,
     sendQuery: async (_topic: string, body: unknown) =>

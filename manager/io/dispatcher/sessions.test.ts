@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { v1 } from "../../../proto/rpc.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -95,7 +96,7 @@ function leader(
   world = new TestLeader(),
 ): { world: TestLeader; takeSent: () => readonly string[] } {
   for (const name of names) join(world, name);
-  const assigner = new Assigner(() => world.state);
+  const assigner = new Assigner(() => world.state, managerFeatures);
   const port = {
     heartbeatMs: () => 1_000,
     spreadMs: () => 0,

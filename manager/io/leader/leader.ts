@@ -134,6 +134,7 @@ export class Leader implements ManagerBackend {
     );
     const assigner = new Assigner(
       () => store.state,
+      features,
       (error) => log(error.message, { stack: error.stack }, "error"),
     );
     this.#managers = getManagerAddresses(store.state);

@@ -4,7 +4,7 @@ import { getTaskRegistryAuth, isHeld } from "../../../model/release/hold.ts";
 import { getAuthForImage } from "../../../model/service/registry-auth.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
-import { withStoredImage } from "../../assign/image-items.ts";
+import { withStoredImage } from "../../assign/node-items.ts";
 import { listSlotReplicas } from "../../operations/replica.ts";
 import { getTaskSpec } from "../../plan/reconcile/outdated.ts";
 import type { IndexedView } from "../../store/reads.ts";

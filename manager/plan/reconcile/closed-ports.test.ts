@@ -5,6 +5,7 @@ import type { ClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { summarizeRoutes } from "../../features/ingress/api/summary.ts";
 import { computeItems } from "../scenario/items.ts";
 import { RouteScenario, route } from "../scenario/routes.ts";
@@ -15,6 +16,7 @@ class Fixture extends RouteScenario {
     super();
     const assigner = new Assigner(
       () => this.world.state,
+      managerFeatures,
       (error) => expect.unreachable(String(error)),
     );
     this.world.onApplied = (changes) => {

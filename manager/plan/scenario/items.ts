@@ -2,11 +2,12 @@ import { assertPresent } from "../../../base/assert.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { AssignmentItem, Assignments } from "../../../model/task/assignment.ts";
 import { Assigner, type DesiredAssignments } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import type { State } from "../../store/state.ts";
 
 /** Computes all assignments of a node from scratch, using a new Assigner. */
 export function computeItems(state: State, node: NodeId): Assignments {
-  return flattenAssignments(new Assigner(() => state).getAssignments(node));
+  return flattenAssignments(new Assigner(() => state, managerFeatures).getAssignments(node));
 }
 
 /** Flattens the assignments into one map, as the worker stores them. */

@@ -5,6 +5,7 @@ import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { MaskedView, type RowMask } from "../quarantine/masked-view.ts";
 import { computeItems, flattenAssignments } from "./items.ts";
 import type { TestLeaderOptions } from "./leader.ts";
@@ -38,7 +39,7 @@ test.each(files)(
 test.each(files)("computes the same assignments incrementally and from scratch: %s", (file) => {
   const script = new ScenarioRunner({});
   const { world } = script;
-  const assigner = new Assigner(() => world.state);
+  const assigner = new Assigner(() => world.state, managerFeatures);
   world.onApplied = (changes) => {
     assigner.onCommit(changes);
     for (const { id } of world.state.nodes()) {

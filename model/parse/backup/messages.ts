@@ -3,7 +3,6 @@ import { toPrintable } from "../../../base/printable.ts";
 import type { RunRequest, TargetRequest } from "../../backup/api.ts";
 import type { TargetSettings } from "../../backup/command.ts";
 import type { JobReport, Snapshot } from "../../backup/job.ts";
-import { isSafeRepositoryName } from "../../backup/policy.ts";
 import { parseRetention } from "../../backup/retention.ts";
 import {
   type ClusterStatePolicy,
@@ -11,6 +10,7 @@ import {
   type TargetCredentials,
   type TargetKind,
 } from "../../backup/target.ts";
+import { isSafeRepositoryName } from "../../labels/features/backups.ts";
 import { validateCron } from "../../labels/schedule.ts";
 import { outsideDataList } from "../outside-data.ts";
 import {

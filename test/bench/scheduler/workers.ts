@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import type { NodeId } from "../../../base/id.ts";
 import { Assigner } from "../../../manager/assign/assigner.ts";
+import { managerFeatures } from "../../../manager/control/test/features.ts";
 import type { SessionCall } from "../../../manager/io/dispatcher/session.ts";
 import { Sessions } from "../../../manager/io/dispatcher/sessions.ts";
 import type { Store } from "../../../manager/io/store.ts";
@@ -13,7 +14,7 @@ export class Workers {
   readonly #stop: () => void;
 
   constructor(store: Store) {
-    const assigner = new Assigner(() => store.state);
+    const assigner = new Assigner(() => store.state, managerFeatures);
     const known = new Map<NodeId, unknown>();
     const none: readonly never[] = [];
     const port = {

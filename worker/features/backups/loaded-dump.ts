@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { posix } from "node:path";
 import { promisify } from "node:util";
 import type { RestoreJob } from "../../../model/backup/job.ts";
-import { backupLabel } from "../../../model/backup/policy.ts";
+import { backupLabel } from "../../../model/labels/features/backups.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { getMountPoint } from "./context.ts";
 

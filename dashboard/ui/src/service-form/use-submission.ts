@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { ApiError, UnavailableError } from "../../../../client/api/api.ts";
 import type { Service } from "../../../../model/api/responses.ts";
-import { parseAutoscale } from "../../../../model/labels/autoscale.ts";
+import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { describeChanges } from "../../../../model/service/spec-change.ts";
 import { createBrowserContext } from "../compose/context.ts";

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import type { Instant } from "../../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../../base/id.ts";
-import { parseAutoscale } from "../../../../model/labels/autoscale.ts";
+import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../../model/service/service.ts";

@@ -3,7 +3,6 @@ import type { NodeId } from "../../../../base/id.ts";
 import type { BackupSummary } from "../../../../model/backup/api.ts";
 import type { RepositoryFile } from "../../../../model/backup/directory.ts";
 import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
-import { isSafeRepositoryName } from "../../../../model/backup/policy.ts";
 import { type BackupRun, getRunSubject } from "../../../../model/backup/run.ts";
 import { findBackups, getFilterTags, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import {
@@ -13,6 +12,7 @@ import {
   getTargetKind,
 } from "../../../../model/backup/target.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { isSafeRepositoryName } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";

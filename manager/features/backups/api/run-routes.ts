@@ -1,10 +1,10 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
-import { requireBackupPolicy } from "../../../../model/backup/policy.ts";
 import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";

@@ -2,7 +2,6 @@ import type { Instant } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../../model/backup/api.ts";
-import { backupLabel, getBackupPolicy } from "../../../../model/backup/policy.ts";
 import { formatRetention } from "../../../../model/backup/retention.ts";
 import {
   type BackupRun,
@@ -13,6 +12,7 @@ import {
 } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { backupLabel, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";

@@ -1,13 +1,13 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
+import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import {
   backupLabel,
   defaultMaxDowntimeMs,
   defaultRunTimeoutMs,
   getBackupPolicy,
-} from "../../../../model/backup/policy.ts";
-import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
+} from "../../../../model/labels/features/backups.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { hasReplicaStopped, isNodeLost } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";

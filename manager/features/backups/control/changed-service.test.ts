@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
-import { getBackupPolicy } from "../../../../model/backup/policy.ts";
+import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService, isHeld } from "../../../../model/release/hold.ts";
 import { isAvailable } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";

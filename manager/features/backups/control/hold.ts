@@ -1,9 +1,9 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
 import type { NodeId } from "../../../../base/id.ts";
-import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../../model/backup/policy.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../../model/service/hold.ts";
 import { recoverReplica } from "../../../operations/recovery.ts";

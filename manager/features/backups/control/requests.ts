@@ -1,8 +1,8 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
-import { requireBackupPolicy } from "../../../../model/backup/policy.ts";
 import { type BackupRun, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
+import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { admit, describeConflict, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";

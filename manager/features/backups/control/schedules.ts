@@ -1,8 +1,8 @@
 import { type Instant, never } from "../../../../base/clock.ts";
-import { getBackupPolicy } from "../../../../model/backup/policy.ts";
 import { formatRetention } from "../../../../model/backup/retention.ts";
 import { type BackupSchedule, getRunSubject, getScheduleId } from "../../../../model/backup/run.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
+import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { type Cron, getNextRun } from "../../../../model/labels/schedule.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";

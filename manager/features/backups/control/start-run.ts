@@ -1,10 +1,10 @@
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
-import { getBackupPolicy } from "../../../../model/backup/policy.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import { formatTags } from "../../../../model/backup/stored-backup.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Replica } from "../../../operations/replica.ts";

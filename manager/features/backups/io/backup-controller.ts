@@ -1,4 +1,4 @@
-import { backupLabel } from "../../../../model/backup/policy.ts";
+import { backupLabel } from "../../../../model/labels/features/backups.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
 
 /**

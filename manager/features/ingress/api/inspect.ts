@@ -11,8 +11,8 @@ import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/
 import { getHostname } from "../../../../model/node/description.ts";
 import { getItemKey } from "../../../../model/task/assignment.ts";
 import { getListedTaskName, listVisibleServices } from "../../../api/rows.ts";
-import { buildRouteItems } from "../../../assign/route-items.ts";
 import { getRoutes } from "../../../store/routes.ts";
+import { buildRouteItems } from "../assign/route-items.ts";
 import { listRouteCertificates } from "./certificates.ts";
 import { describeResolution } from "./inspect-message.ts";
 import { ProxyReports } from "./proxies.ts";

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
 import { Assigner } from "../../../assign/assigner.ts";
+import { managerFeatures } from "../../../control/test/features.ts";
 import { RouteScenario, route } from "../../../plan/scenario/routes.ts";
 import { summarizeRoutes } from "../api/summary.ts";
 
@@ -23,7 +24,9 @@ test("closes a route with options on a node that is downgraded, reports it, and 
   scenario.describe("w1", { hasRouteOptions: false });
   const { state, now } = scenario.world;
   const service = assertPresent(state.serviceByName("web"), "web");
-  const item = new Assigner(() => state).getAssignments(asId("w1"))?.proxy?.get(`routes/${service.id}`)?.item;
+  const item = new Assigner(() => state, managerFeatures)
+    .getAssignments(asId("w1"))
+    ?.proxy?.get(`routes/${service.id}`)?.item;
   expect(item).toMatchObject({ routes: [{ allow: [] }] });
   expect(summarizeRoutes(state, [service], now)).toMatchObject([
     { Status: "degraded", Problems: [expect.stringMatching(/proxy on w1 .* older version/)] },

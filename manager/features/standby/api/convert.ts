@@ -1,7 +1,7 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { getStandbyPolicy } from "../../../../model/labels/standby.ts";
+import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { getNodeName, isSourceLost } from "../replica.ts";

@@ -3,7 +3,7 @@ import { getMinimum } from "../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
-import { getStandbyPolicy } from "../../../../model/labels/standby.ts";
+import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { parseCaptureTime } from "../../../../model/parse/standby-message.ts";
 import type { Failover } from "../../../../model/volume/standby.ts";

@@ -1,6 +1,6 @@
 import type { BackupMode } from "../../../../../model/backup/api.ts";
-import { backupLabel } from "../../../../../model/backup/policy.ts";
 import type { Labels } from "../../../../../model/cluster/meta.ts";
+import { backupLabel } from "../../../../../model/labels/features/backups.ts";
 
 type Key = keyof typeof backupLabel;
 // The cast is safe, because `backupLabel` has exactly these keys.

@@ -11,6 +11,7 @@ import type { Service } from "../../../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../../../model/task/task.ts";
 import { SimulatedNode, SimulatedTarget } from "../../../../../test/model/storage/simulated-node.ts";
 import { Assigner } from "../../../../assign/assigner.ts";
+import { managerFeatures } from "../../../../control/test/features.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../../../plan/scenario/spec.ts";
 import { storeStatus, volumeReport } from "../../../../plan/scenario/volumes.ts";
@@ -38,6 +39,7 @@ export class Simulation {
   onStep: () => void = () => undefined;
   readonly #assigner = new Assigner(
     () => this.leader.state,
+    managerFeatures,
     (error) => assert(false, error.message),
   );
   #wakeAt = never;

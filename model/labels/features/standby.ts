@@ -1,8 +1,9 @@
-import { parseDurationMs } from "../../base/duration.ts";
-import { invalid } from "../../base/error.ts";
-import type { Labels } from "../cluster/meta.ts";
-import type { ServiceSpec } from "../service/spec.ts";
-import { getNodeVolumeSources, volumeAffinityLabel } from "./volume-affinity.ts";
+import { parseDurationMs } from "../../../base/duration.ts";
+import { invalid } from "../../../base/error.ts";
+import type { Labels } from "../../cluster/meta.ts";
+import type { ServiceSpec } from "../../service/spec.ts";
+import type { LabelGroup } from "../registry.ts";
+import { getNodeVolumeSources, volumeAffinityLabel } from "../volume-affinity.ts";
 
 export const standbyLabels = {
   /** The interval between refreshes of the standby copy, or `off`. */
@@ -33,7 +34,7 @@ export function getStandbyPolicy({ Labels }: { readonly Labels: Labels }): Stand
 }
 
 /** Throws INVALID if a standby label is invalid, or if the service's volumes could never be used on another node. */
-export function validateStandby({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
+function validateStandby({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
   const { every, maxPause, maxAge } = standbyLabels;
   if (Labels[every] === "off") return;
   if (Labels[every] === undefined) {
@@ -63,3 +64,5 @@ function requireDuration(
   if (label in labels && (ms === undefined || ms < min || ms > max))
     throw invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
 }
+
+export const labelGroup: LabelGroup = { names: Object.values(standbyLabels), validate: validateStandby };

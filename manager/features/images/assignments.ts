@@ -1,26 +1,22 @@
-import type { NodeId } from "../../base/id.ts";
-import { hasCapability } from "../../model/compat/capabilities.ts";
-import { listImageSourceNodes } from "../../model/image/copies.ts";
-import type { StoredImage } from "../../model/image/image.ts";
-import type { BlobItem, ImageItem } from "../../model/image/items.ts";
-import { findTaskImage, getSpecDigest, needsImageStore } from "../../model/image/lookup.ts";
-import type { Node } from "../../model/node/node.ts";
-import type { TaskItem } from "../../model/task/assignment.ts";
-import type { Task } from "../../model/task/task.ts";
-import { listIncomingTasks } from "../../model/volume/move.ts";
-import type { IndexedView } from "../store/reads.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { hasCapability } from "../../../model/compat/capabilities.ts";
+import { listImageSourceNodes } from "../../../model/image/copies.ts";
+import type { StoredImage } from "../../../model/image/image.ts";
+import type { BlobItem, ImageItem } from "../../../model/image/items.ts";
+import { findTaskImage, getSpecDigest } from "../../../model/image/lookup.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { listIncomingTasks } from "../../../model/volume/move.ts";
+import type { FeatureAssignments, RowChange } from "../../assign/feature-assignments.ts";
+import type { IndexedView } from "../../store/reads.ts";
 
-/**
- * Adds the digest of a stored image to the task's assignment, if the image store has an image that the task may pull.
- */
-export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
-  const image = hasCapability(node, "imageStore") ? findTaskImage(view, item) : undefined;
-  if (image === undefined) return item;
-  return { ...item, storedImage: image.id, ...(!needsImageStore(view, item) && { isImageCached: true }) };
-}
+export const assignments: FeatureAssignments = {
+  buildItems: (view, node, { tasks }) => buildImageItems(view, node, tasks),
+  findAffectedNodes,
+};
 
 /** Returns the images that the node stores or runs, and the layers that were uploaded to the node. */
-export function buildImageItems(
+function buildImageItems(
   view: IndexedView,
   node: Node,
   activeTasks: readonly Task[],
@@ -51,7 +47,7 @@ function buildImageItem(image: StoredImage, nodeId: NodeId): ImageItem {
  * Returns the nodes that store or run any of the changed images. The function scans all tasks instead of using an
  * index. An index would waste memory in clusters that do not use the image store.
  */
-export function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
+function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
   const nodes = new Set(changed.flatMap(listImageSourceNodes));
   const digests = new Set<string | undefined>(changed.map(({ id }) => id));
   for (const { spec, nodeId } of view.tasks()) {
@@ -59,4 +55,14 @@ export function findImageNodes(view: IndexedView, changed: readonly StoredImage[
   }
   for (const { move } of view.find("service", "trait", "moving")) if (move?.to !== undefined) nodes.add(move.to);
   return nodes;
+}
+
+function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): readonly NodeId[] {
+  const images: StoredImage[] = [];
+  const nodes: NodeId[] = [];
+  for (const change of changes) {
+    if (change.table === "image") images.push(...[change.row, change.before].filter((row) => row !== undefined));
+    if (change.table === "layerUpload") nodes.push(...[change.row, change.before].flatMap((row) => row?.nodeId ?? []));
+  }
+  return images.length === 0 ? nodes : [...nodes, ...findImageNodes(view, images)];
 }

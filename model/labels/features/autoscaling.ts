@@ -1,10 +1,11 @@
-import type { Instant } from "../../base/clock.ts";
-import { parseDurationMs } from "../../base/duration.ts";
-import { invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
-import type { Labels } from "../cluster/meta.ts";
-import { type ConfiguredService, getMode, type Service } from "../service/service.ts";
-import type { ServiceSpec } from "../service/spec.ts";
+import type { Instant } from "../../../base/clock.ts";
+import { parseDurationMs } from "../../../base/duration.ts";
+import { invalid } from "../../../base/error.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Labels } from "../../cluster/meta.ts";
+import { type ConfiguredService, getMode, type Service } from "../../service/service.ts";
+import type { ServiceSpec } from "../../service/spec.ts";
+import type { LabelGroup } from "../registry.ts";
 
 /** Service label that sets the autoscaler's replica range, such as `2..10`. */
 const autoscaleLabel = "skein.autoscale";
@@ -123,3 +124,5 @@ function parseRange(labels: Labels): Pick<Autoscale, "min" | "max"> | undefined 
   const [min, max] = [Number(first), Number(last)];
   return min <= max && max <= limits.serviceTasksMax ? { min, max } : undefined;
 }
+
+export const labelGroup: LabelGroup = { names: autoscaleLabels, validate: validateAutoscale };

@@ -1,11 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
-import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
-import type { Change } from "../../model/cluster/view.ts";
-import type { AssignmentItem } from "../../model/task/assignment.ts";
-import { passwordFile, RouteScenario, route } from "../plan/scenario/routes.ts";
-import { apply } from "../store/state.ts";
-import { type AffectedNodes, Assigner } from "./assigner.ts";
+import { assertPresent } from "../../../../base/assert.ts";
+import { asId } from "../../../../base/id.ts";
+import type { Change } from "../../../../model/cluster/view.ts";
+import type { AssignmentItem } from "../../../../model/task/assignment.ts";
+import { type AffectedNodes, Assigner } from "../../../assign/assigner.ts";
+import { managerFeatures } from "../../../control/test/features.ts";
+import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";
+import { apply } from "../../../store/state.ts";
 
 let scenario: RouteScenario;
 let assigner: Assigner;
@@ -13,6 +14,7 @@ let affected: AffectedNodes;
 const createAssigner = (): Assigner =>
   new Assigner(
     () => scenario.world.state,
+    managerFeatures,
     (error) => {
       throw error;
     },

@@ -1,9 +1,10 @@
-import { parseDurationMs } from "../../base/duration.ts";
-import { invalid } from "../../base/error.ts";
-import type { Labels } from "../cluster/meta.ts";
-import { parseRegistryReference } from "../registry/reference.ts";
-import type { ServiceSpec } from "../service/spec.ts";
-import { parseSchedule } from "./schedule.ts";
+import { parseDurationMs } from "../../../base/duration.ts";
+import { invalid } from "../../../base/error.ts";
+import type { Labels } from "../../cluster/meta.ts";
+import { parseRegistryReference } from "../../registry/reference.ts";
+import type { ServiceSpec } from "../../service/spec.ts";
+import type { LabelGroup } from "../registry.ts";
+import { parseSchedule } from "../schedule.ts";
 
 /** Service label: how often to check whether the image tag points to a new digest, such as `5m`. */
 export const followLabel = "skein.follow";
@@ -22,7 +23,7 @@ export function parseFollowInterval(labels: Labels): number | undefined {
  * Throws INVALID if the `skein.follow` label is invalid, or if automatic image updates are not supported for this
  * service.
  */
-export function validateFollow({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
+function validateFollow({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
   const value = Labels[followLabel];
   if (value === undefined || value === "off") return;
   if (parseFollowInterval(Labels) === undefined)
@@ -33,3 +34,5 @@ export function validateFollow({ Labels, Mode, TaskTemplate }: ServiceSpec): voi
   if ((Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined && parseSchedule(Labels) === undefined)
     throw invalid(`label ${followLabel}: every update would run this job again; schedule the job, or remove the label`);
 }
+
+export const labelGroup: LabelGroup = { names: [followLabel], validate: validateFollow };

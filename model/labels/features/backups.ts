@@ -1,14 +1,15 @@
-import type { Instant } from "../../base/clock.ts";
-import { parseDurationMs } from "../../base/duration.ts";
-import { invalid, SkeinError } from "../../base/error.ts";
-import type { Labels } from "../cluster/meta.ts";
-import { stackLabel } from "../labels/affinity.ts";
-import { type Cron, getNextRun, validateCron } from "../labels/schedule.ts";
-import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
-import { getMode, type SharedSpec } from "../service/service.ts";
-import type { ServiceSpec } from "../service/spec.ts";
-import type { BackupMode } from "./api.ts";
-import { parseRetention, type Retention } from "./retention.ts";
+import type { Instant } from "../../../base/clock.ts";
+import { parseDurationMs } from "../../../base/duration.ts";
+import { invalid, SkeinError } from "../../../base/error.ts";
+import type { BackupMode } from "../../backup/api.ts";
+import { parseRetention, type Retention } from "../../backup/retention.ts";
+import type { Labels } from "../../cluster/meta.ts";
+import { getMode, type SharedSpec } from "../../service/service.ts";
+import type { ServiceSpec } from "../../service/spec.ts";
+import { stackLabel } from "../affinity.ts";
+import type { LabelGroup } from "../registry.ts";
+import { type Cron, getNextRun, validateCron } from "../schedule.ts";
+import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../volume-affinity.ts";
 
 /** A service's backup settings, parsed from its labels. */
 export interface BackupPolicy {
@@ -215,3 +216,5 @@ function parseDuration(labels: Labels, label: string, maxMs: number): number | u
   if (ms > maxMs) throw invalid(`label ${label} must be at most ${maxMs / hourMs}h`);
   return Math.round(ms);
 }
+
+export const labelGroup: LabelGroup = { names: backupLabels, validate: parseBackupPolicy };

@@ -1,18 +1,23 @@
-import type { View } from "../../model/cluster/view.ts";
-import type { IssuedCertificate } from "../../model/http/certificate.ts";
-import { listRouteReferences, type RouteReference } from "../../model/http/claims.ts";
-import { decodeContent } from "../../model/http/file-content.ts";
-import { getProxyFileId, type ProxyFileItem, type RoutesItem, toAssignedRoute } from "../../model/http/proxy-items.ts";
-import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
-import type { HttpRoute } from "../../model/http/route.ts";
-import { findFallbackPort, getTaskPort, isRouteClosed } from "../../model/http/route-ports.ts";
-import { getServiceSettings } from "../../model/labels/settings.ts";
-import { canaryLabels } from "../../model/release/canary.ts";
-import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
-import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
-import type { Service } from "../../model/service/service.ts";
-import { getRoutes } from "../store/routes.ts";
-import { compareByAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import type { IssuedCertificate } from "../../../../model/http/certificate.ts";
+import { listRouteReferences, type RouteReference } from "../../../../model/http/claims.ts";
+import { decodeContent } from "../../../../model/http/file-content.ts";
+import {
+  getProxyFileId,
+  type ProxyFileItem,
+  type RoutesItem,
+  toAssignedRoute,
+} from "../../../../model/http/proxy-items.ts";
+import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
+import type { HttpRoute } from "../../../../model/http/route.ts";
+import { findFallbackPort, getTaskPort, isRouteClosed } from "../../../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../../../model/labels/settings.ts";
+import { canaryLabels } from "../../../../model/release/canary.ts";
+import { isCanaryPhase, isHeld } from "../../../../model/release/hold.ts";
+import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
+import type { Service } from "../../../../model/service/service.ts";
+import { compareByAddress, isBackend, isReady, toBackends } from "../../../assign/shared-items.ts";
+import { getRoutes } from "../../../store/routes.ts";
 
 interface RouteItems {
   readonly item: RoutesItem;

@@ -1,10 +1,10 @@
-import type { Problem } from "../api/live.ts";
-import { getAutomaticRollback } from "../compat/services.ts";
-import { getTaggedName } from "../registry/reference.ts";
-import { getRequestedService } from "../release/hold.ts";
-import { getFollowInterval } from "./follow.ts";
-import { getCredentialsHint } from "./registry-auth.ts";
-import type { Service } from "./service.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { getAutomaticRollback } from "../../../model/compat/services.ts";
+import { getTaggedName } from "../../../model/registry/reference.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import { getFollowInterval } from "../../../model/service/follow.ts";
+import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
+import type { Service } from "../../../model/service/service.ts";
 
 /** Reports why a service is not updated automatically from the image tag that it follows. */
 export function findFollowProblems(service: Service): readonly Problem[] {
