@@ -1,6 +1,7 @@
+import { getAllowList } from "../model/compat/routes.ts";
 import { listHtpasswdLines } from "../model/http/file-content.ts";
 import type { Rejection } from "../model/http/node-status.ts";
-import { type AssignedRoute, getAllowList, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
+import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
 import { findAuthRoute } from "../model/http/route-options.ts";
 import type { Assignments } from "../model/task/assignment.ts";

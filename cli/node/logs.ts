@@ -1,5 +1,5 @@
-import { ApiError, isUnknownRoute, UnavailableError } from "../../client/api/api.ts";
-import { CliError } from "../../client/error.ts";
+import { ApiError, UnavailableError } from "../../client/api/api.ts";
+import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { waitFor } from "../../client/wait.ts";
 import type { NodeLogResponse } from "../../model/api/log-responses.ts";
 import { type Context, command } from "../command.ts";
@@ -34,8 +34,10 @@ export const logs = command({
     const path = `/skein/v1/nodes/${encodeURIComponent(await resolveNodeName(api, name))}/logs`;
     const query = { ...toSearchQuery(values), since: values.since && parseSinceFlag(values.since, context.now()) };
     const first = await api.get<NodeLogResponse>(path, { ...query, tail: values.tail }).catch((error: unknown) => {
-      if (!isUnknownRoute(error)) throw error;
-      throw new CliError('a manager runs an older version of Skein: run "journalctl -u skeind" on the node');
+      throw explainUnknownRoute(
+        error,
+        'a manager runs an older version of Skein: run "journalctl -u skeind" on the node',
+      );
     });
     for (const line of first.Lines) terminal.printLine(line);
     return values.follow === true ? follow(context, path, { ...query, after: first.Cursor }) : 0;

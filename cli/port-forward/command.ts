@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from "node:net";
-import { ApiError } from "../../client/api/api.ts";
+import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { type Context, command } from "../command.ts";
 import { stringFlag, uintFlag } from "../flag.ts";
@@ -79,8 +79,7 @@ async function checkAccess({ api }: Context, path: string, query: Readonly<Recor
   try {
     await api.post(path, { query });
   } catch (error) {
-    if (!(error instanceof ApiError) || error.reason !== "page not found") throw error;
-    throw new CliError("the cluster does not support port forwarding: upgrade Skein on the managers");
+    throw explainUnknownRoute(error, "the cluster does not support port forwarding: upgrade Skein on the managers");
   }
 }
 

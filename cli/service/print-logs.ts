@@ -1,5 +1,6 @@
 import { StringDecoder } from "node:string_decoder";
-import { type Api, ApiError, isUnknownRoute, readChunks, UnavailableError } from "../../client/api/api.ts";
+import { type Api, ApiError, readChunks, UnavailableError } from "../../client/api/api.ts";
+import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { createFrameReader, type Frame, type LogLine, parseLogLine } from "../../client/service/log-frames.ts";
 import { escapeLine, escapeLogText, indentContinuationLines } from "../../client/text/escape.ts";
@@ -72,8 +73,8 @@ export async function printLogs(
     const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrame);
     for await (const chunk of readChunks(await context.api.stream(path, query, context.signal))) await print(chunk);
   } catch (error) {
-    if (!isUnknownRoute(error)) throw error;
-    throw new CliError(
+    throw explainUnknownRoute(
+      error,
       "a manager runs an older version of Skein without stack logs, --grep and --all: upgrade the managers first",
     );
   }

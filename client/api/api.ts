@@ -38,11 +38,6 @@ export class ApiError extends CliError {
   }
 }
 
-/** Whether the request failed because a manager runs a version without that route. */
-export function isUnknownRoute(error: unknown): boolean {
-  return error instanceof ApiError && error.reason === "page not found";
-}
-
 /** The managers are temporarily unavailable, for example during a leader election. */
 export class UnavailableError extends CliError {
   /** True if the request was certainly not applied. False if it was sent and may have been applied. */

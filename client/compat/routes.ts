@@ -67,12 +67,30 @@ export async function fetchCollectedUsage(api: Api, services: readonly string[])
   }
 }
 
-/** Older versions have no standby copies. They respond with 403 to an unknown route unless the user is an admin. */
+/** Older versions have no standby copies. */
 export async function listStandbys(api: Api): Promise<readonly StandbyStatus[]> {
+  return (await getIfSupported<readonly StandbyStatus[]>(api, "/skein/v1/standbys")) ?? [];
+}
+
+/** Whether the request failed because a manager runs a version without that route. */
+export function isUnknownRoute(error: unknown): boolean {
+  return error instanceof ApiError && error.reason === "page not found";
+}
+
+/** Older versions respond to an unknown route with 403 if the caller is not an admin. */
+export async function getIfSupported<Response>(
+  api: Api,
+  ...request: Parameters<Api["get"]>
+): Promise<Response | undefined> {
   try {
-    return await api.get<readonly StandbyStatus[]>("/skein/v1/standbys");
+    return await api.get<Response>(...request);
   } catch (error) {
-    if (error instanceof ApiError && [403, 404].includes(error.status)) return [];
+    if (error instanceof ApiError && [403, 404].includes(error.status)) return undefined;
     throw error;
   }
+}
+
+/** Replaces the error for a route that a manager does not have with `message`. Returns other errors unchanged. */
+export function explainUnknownRoute(error: unknown, message: string): unknown {
+  return isUnknownRoute(error) ? new CliError(message) : error;
 }

@@ -1,6 +1,7 @@
 import type { Info, Service, Task, Whoami } from "../../model/api/responses.ts";
-import { type Api, ApiError } from "../api/api.ts";
+import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
+import { getIfSupported } from "../compat/routes.ts";
 import type { MountState } from "../compose/convert/local-mounts.ts";
 import type { Volume } from "../compose/schema/volume.ts";
 import { listStackServices } from "./deploy-services.ts";
@@ -47,14 +48,4 @@ export async function findNodePaths(
     if (bind?.create_host_path === true || (response?.Exists ?? guess(path))) paths.add(path);
   }
   return paths;
-}
-
-/** Older versions respond to an unknown route with 403 if the caller is not an admin. */
-async function getIfSupported<Response>(api: Api, ...request: Parameters<Api["get"]>): Promise<Response | undefined> {
-  try {
-    return await api.get<Response>(...request);
-  } catch (error) {
-    if (error instanceof ApiError && [403, 404].includes(error.status)) return undefined;
-    throw error;
-  }
 }

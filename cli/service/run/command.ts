@@ -1,4 +1,4 @@
-import { ApiError } from "../../../client/api/api.ts";
+import { explainUnknownRoute } from "../../../client/compat/routes.ts";
 import { CliError } from "../../../client/error.ts";
 import { splitShellWords } from "../../../client/text/strings.ts";
 import type { RunRequest } from "../../../model/run/run.ts";
@@ -66,8 +66,8 @@ async function create({ api }: Context, service: string, body: RunRequest): Prom
   try {
     return (await api.post<{ ID: string }>(`/skein/v1/services/${encodeURIComponent(service)}/run`, { body })).ID;
   } catch (error) {
-    if (!(error instanceof ApiError) || error.reason !== "page not found") throw error;
-    throw new CliError(
+    throw explainUnknownRoute(
+      error,
       "a manager runs an older version of Skein that does not support one-off tasks: upgrade all managers first",
     );
   }

@@ -4,6 +4,7 @@ import type { LastBackup, RepositoryExpectation } from "../../../model/backup/jo
 import { type BackupRun, type BackupSchedule, getScheduleId, type RunSubject } from "../../../model/backup/run.ts";
 import { clusterRepositoryPath, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getStorageFromRuns, listGoodRuns, listRepositoriesFromRuns } from "./compat/run-history.ts";
 
 /* What the cluster state records about the content of a backup target. */
 
@@ -14,27 +15,18 @@ const maxSiblings = 5;
 /** Limits the size of a target's row in a cluster that keeps replacing its nodes. */
 export const maxRecordedNodes = 100;
 
-/**
- * Returns the paths of the repositories that have received a backup. Older versions did not store that list, so the
- * results of their backups are included.
- */
+/** Returns the paths of the repositories that have received a backup. */
 export function listKnownRepositories(view: View, target: string): readonly string[] {
-  const stored =
-    view.backupTarget(target)?.repositories ?? listGoodRuns(view, target).map(({ repository }) => repository);
+  const stored = view.backupTarget(target)?.repositories ?? listRepositoriesFromRuns(view, target);
   const backedUp = listSchedules(view, target)
     .filter(({ slots }) => Object.values(slots).some(({ lastGoodAt }) => lastGoodAt !== undefined))
     .flatMap((schedule) => getScheduleRepository(view, schedule) ?? []);
   return [...new Set([...stored, ...backedUp])];
 }
 
-/** Returns what each node has stored in a directory target. Older versions recorded that only in the run history. */
+/** Returns what each node has stored in a directory target. */
 export function getStorageByNode(view: View, target: string): StorageByNode {
-  const stored = view.backupTarget(target)?.nodes;
-  if (stored !== undefined) return stored;
-  const runsByNode = Map.groupBy(listGoodRuns(view, target), ({ nodeId }) => nodeId ?? "");
-  return Object.fromEntries(
-    [...runsByNode].map(([id, runs]) => [id, { repositories: [...new Set(runs.map(({ repository }) => repository))] }]),
-  );
+  return view.backupTarget(target)?.nodes ?? getStorageFromRuns(view, target);
 }
 
 /** Returns one ready node for each separate directory that contains the repository. */
@@ -154,13 +146,6 @@ function findConventionalMount(url: string, nodes: StorageByNode, known: readonl
   const hasUsedOnlyMounts =
     holders.length === 0 ? known.length === 0 : holders.every(({ directory }) => directory?.mountPoint !== undefined);
   return hasUsedOnlyMounts ? /^\/(mnt|media|net|nfs)(?=\/|$)/.exec(url)?.[0] : undefined;
-}
-
-/** Oldest first. */
-function listGoodRuns(view: View, target: string): readonly BackupRun[] {
-  return [...view.backupRuns()]
-    .filter((run) => run.target === target && run.kind === "backup" && run.state === "complete")
-    .sort((left, right) => left.number - right.number);
 }
 
 /** Returns the replica's last successful backup, if that backup is in the run's repository. */

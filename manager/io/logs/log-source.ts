@@ -1,15 +1,13 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { createTextMatcher } from "../../../base/io/text-matcher.ts";
 import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { getNodeName } from "../../../model/node/description.ts";
-import { logArchiveQuery } from "../../../model/parse/node-queries.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, LogTask } from "../../api/backend.ts";
 import type { Session } from "../dispatcher/session.ts";
 import { AsyncQueue } from "../leader/async-queue.ts";
+import { SearchFallback } from "./compat/search.ts";
 
 export interface RelayPort {
   readonly view: () => View;
@@ -78,7 +76,7 @@ export class LogReader {
   readonly #registry: Map<string, LogSource>;
   readonly #sources = new Set<LogSource>();
   readonly #pausedCalls = new Set<{ resume(): unknown }>();
-  readonly #olderNodes = new Set<NodeId>();
+  readonly #searchFallback = new SearchFallback();
   readonly #closed = new AbortController();
 
   constructor(port: RelayPort, registry: Map<string, LogSource>) {
@@ -103,12 +101,16 @@ export class LogReader {
     const session = this.#port.sessionOf(task.nodeId);
     if (session === undefined || this.#closed.signal.aborted) return undefined;
     const { follow, stdout, stderr, since, search } = request;
-    // An older worker ignores the search, and sends all lines.
-    const matches =
-      search !== undefined && logArchiveQuery.isUnsupportedBy(session.queryClient)
-        ? createTextMatcher(search)
-        : undefined;
-    const tail = matches !== undefined && Number(request.tail) > 0 ? this.#ignoreTail(task) : request.tail;
+    const { matches, tail, warning } = this.#searchFallback.plan(
+      this.#port.view(),
+      task.nodeId,
+      session.queryClient,
+      request,
+    );
+    if (warning !== undefined) {
+      const { id: taskId, serviceId, nodeId } = task;
+      this.records.push({ kind: "warning", nodeId, serviceId, taskId, at: this.#port.now(), message: warning });
+    }
     const source: LogSource = {
       id: this.#port.mint(),
       node: task.nodeId,
@@ -160,15 +162,6 @@ export class LogReader {
     this.#closed.abort();
     for (const source of this.#sources) this.cancel(source);
     this.#resume();
-  }
-
-  /** An older worker would apply `tail` before the search, and matching lines would be missing. */
-  #ignoreTail({ id: taskId, serviceId, nodeId }: LogTask): "all" {
-    const message = `node ${getNodeName(this.#port.view(), nodeId)} runs an older version of Skein, so all of its matching lines are shown`;
-    if (!this.#olderNodes.has(nodeId))
-      this.records.push({ kind: "warning", nodeId, serviceId, taskId, at: this.#port.now(), message });
-    this.#olderNodes.add(nodeId);
-    return "all";
   }
 
   #remove(source: LogSource): boolean {

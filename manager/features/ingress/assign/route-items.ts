@@ -1,13 +1,9 @@
 import type { View } from "../../../../model/cluster/view.ts";
+import { toAssignedRoute } from "../../../../model/compat/routes.ts";
 import type { IssuedCertificate } from "../../../../model/http/certificate.ts";
 import { listRouteReferences, type RouteReference } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
-import {
-  getProxyFileId,
-  type ProxyFileItem,
-  type RoutesItem,
-  toAssignedRoute,
-} from "../../../../model/http/proxy-items.ts";
+import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
 import type { HttpRoute } from "../../../../model/http/route.ts";
 import { findFallbackPort, getTaskPort, isRouteClosed } from "../../../../model/http/route-ports.ts";

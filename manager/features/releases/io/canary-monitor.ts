@@ -1,12 +1,10 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../../../base/id.ts";
-import { accessLogTailMax } from "../../../../model/api/route-responses.ts";
 import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
-import { getEndTime } from "../../../../model/http/node-status.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
-import { accessLogQuery, taskTrafficQuery } from "../../../../model/parse/node-queries.ts";
+import { taskTrafficQuery } from "../../../../model/parse/node-queries.ts";
 import type { Canary } from "../../../../model/release/canary.ts";
 import {
   getAttemptKey,
@@ -20,6 +18,7 @@ import { isAvailable, isDesiredAlive, type Task } from "../../../../model/task/t
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { type CanaryTraffic, evaluateCanary } from "../canary-decision.ts";
 import { ProxyTally, sumCounts } from "../canary-tally.ts";
+import { readNewLogEntries } from "./compat/access-log.ts";
 
 type CanaryPort = Pick<LeaderPort, "view" | "clock" | "queryClientOf" | "submit">;
 
@@ -137,24 +136,12 @@ class CanaryMonitor implements Job {
       proxy.addCounters(reply.filter(({ address }) => addresses.has(address)));
     } catch (error) {
       if (proxy.hasCounters) throw error;
-      await this.#readAccessLog(node, service, proxy, signal);
+      const entries = await readNewLogEntries(this.#port.queryClientOf(node), service.id, proxy, signal);
+      if (entries === undefined) return proxy;
+      const addresses = this.#listCanaryAddresses(service);
+      proxy.addLogEntries(entries.filter(({ taskAddress = "" }) => addresses.has(taskAddress)));
     }
     return proxy;
-  }
-
-  /** Serves nodes that run an older version. Their log lacks hanging requests, and attempts that were retried. */
-  async #readAccessLog(node: NodeId, service: Service, proxy: ProxyTally, signal: AbortSignal): Promise<void> {
-    const { cursor } = proxy;
-    // Use a proxy's first reply only to initialize the cursor. Earlier requests are not counted, because they may have
-    // gone to another task that had the same address.
-    const limit = cursor === undefined ? 1 : accessLogTailMax;
-    const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };
-    const entries = await accessLogQuery.send(this.#port.queryClientOf(node), request, signal);
-    const last = entries.at(-1);
-    proxy.cursor = last === undefined ? (cursor ?? 0) : getEndTime(last);
-    if (cursor === undefined) return;
-    const addresses = this.#listCanaryAddresses(service);
-    proxy.addLogEntries(entries.filter(({ taskAddress = "" }) => addresses.has(taskAddress)));
   }
 
   #listCanaryAddresses(service: Service): ReadonlySet<string> {
