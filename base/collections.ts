@@ -40,3 +40,7 @@ export function takeTurns<Item>(items: readonly Item[], getOwner: (item: Item) =
   }
   return turns.flat();
 }
+
+export function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}

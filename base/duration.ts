@@ -52,3 +52,7 @@ export function formatAge(ms: number): string {
   if (seconds < 7_200) return `${Math.floor(seconds / 60)}m`;
   return seconds < 172_800 ? `${Math.floor(seconds / 3_600)}h` : `${Math.floor(seconds / 86_400)}d`;
 }
+
+export function formatSeconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)}s`;
+}

@@ -1,7 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import { addToCount } from "../base/collections.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
-import { isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
+import { hasFailed, isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
 /** A task, and the successor that waits for it to stop. */
 export interface SuccessorPair {
@@ -119,7 +119,3 @@ interface TaskCounts {
 const noFailures: ReadonlyMap<NodeId, number> = new Map();
 const failureThreshold = 5;
 const failureWindowMs = 5 * 60_000;
-
-function hasFailed({ status }: Task): boolean {
-  return status.state === "failed" || status.state === "rejected";
-}

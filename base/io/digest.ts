@@ -1,4 +1,4 @@
-import { hash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
 
 /**
  * Returns an order-independent digest of a set of strings. The digest is the first 132 bits of a SHA-256 hash. The
@@ -22,4 +22,8 @@ export function digestJson(value: object): string {
   const digest = digestCache.get(value) ?? digestStrings([JSON.stringify(value)]);
   digestCache.set(value, digest);
   return digest;
+}
+
+export function getContentDigest(bytes: Uint8Array): string {
+  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }

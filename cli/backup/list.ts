@@ -1,3 +1,4 @@
+import { formatSeconds } from "../../base/duration.ts";
 import { type BackupListReply, toBackupList } from "../../client/compat/responses.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { formatBytes } from "../../client/text/size.ts";
@@ -5,7 +6,7 @@ import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup
 import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
-import { formatDowntime, formatRunTarget, printWarnings, runsPath } from "./wait.ts";
+import { formatRunTarget, printWarnings, runsPath } from "./wait.ts";
 
 const listUsage = "backup ls [OPTIONS] [SERVICE]";
 
@@ -150,7 +151,7 @@ function buildRunListing(summaries: readonly RunSummary[], now: number): Listing
       State: run.State,
       Created: formatAge(run.CreatedAt, now),
       Size: run.Bytes === undefined ? "" : formatBytes(run.Bytes),
-      Downtime: run.DowntimeMs === undefined ? "" : formatDowntime(run.DowntimeMs),
+      Downtime: run.DowntimeMs === undefined ? "" : formatSeconds(run.DowntimeMs),
       Message: run.Error ?? run.Message ?? run.Warnings?.join("; ") ?? "",
     })),
   };

@@ -1,3 +1,4 @@
+import { formatSeconds } from "../../base/duration.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import { type Progress, waitFor } from "../../client/wait.ts";
 import type { RunResponse, RunSummary } from "../../model/backup/api.ts";
@@ -73,7 +74,7 @@ function formatResult(run: RunSummary): string {
   const details = [
     ...(Bytes === undefined ? [] : [formatBytes(Bytes)]),
     ...(AddedBytes === undefined ? [] : [`${formatBytes(AddedBytes)} new`]),
-    ...(DowntimeMs === undefined ? [] : [`downtime ${formatDowntime(DowntimeMs)}`]),
+    ...(DowntimeMs === undefined ? [] : [`downtime ${formatSeconds(DowntimeMs)}`]),
   ];
   const outcome =
     Kind === "backup"
@@ -82,8 +83,4 @@ function formatResult(run: RunSummary): string {
   const previousDataNote =
     PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
   return `${formatRunTarget(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previousDataNote}`;
-}
-
-export function formatDowntime(ms: number): string {
-  return `${(ms / 1_000).toFixed(1)}s`;
 }

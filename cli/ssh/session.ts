@@ -1,9 +1,9 @@
 import type { Readable } from "node:stream";
+import { CliError } from "../../client/error.ts";
 import type { SshAddress } from "./address.ts";
 import { SshError, summarizeOutput } from "./error.ts";
 import { collectStderr, formatSshArguments, toSpawnError } from "./login.ts";
 import { type Environment, type SshProcess, spawnSsh } from "./processes.ts";
-import { quoteCommand } from "./quote.ts";
 
 /** A remote command that has started. */
 export interface SshSession {
@@ -85,4 +85,14 @@ export function readUntil(stream: Readable, delimiter: string): Promise<{ isFoun
     };
     stream.on("data", onData).once("close", onClose).resume();
   });
+}
+
+/**
+ * Joins arguments into a command line for the remote user's login shell. Backslashes are escaped outside the quotes,
+ * because fish interprets them inside single quotes.
+ */
+function quoteCommand(argv: readonly string[]): string {
+  if (argv.some((argument) => argument.includes("\0")))
+    throw new CliError("cannot run a remote command with a NUL character in an argument");
+  return argv.map((argument) => `'${argument.replace(/['\\]/g, "'\\$&'")}'`).join(" ");
 }

@@ -1,3 +1,4 @@
+import { asArray } from "../../base/json.ts";
 import { CliError } from "../../client/error.ts";
 import { escapeControls } from "../../client/text/escape.ts";
 import { formatGoValue, isTrue } from "./value.ts";
@@ -25,7 +26,7 @@ export function isStringFunction(name: string): boolean {
 type FunctionsByName = Readonly<Record<string, (inputs: FunctionArguments) => unknown>>;
 
 const stringFunctions: FunctionsByName = {
-  join: ([list, separator]) => joinWithLimit(toList(list).map(formatGoValue), toText(separator)),
+  join: ([list, separator]) => joinWithLimit(asArray(list).map(formatGoValue), toText(separator)),
   title: ([value]) => toText(value).replace(/\b\w/g, (letter) => letter.toUpperCase()),
   lower: ([value]) => toText(value).toLowerCase(),
   upper: ([value]) => toText(value).toUpperCase(),
@@ -90,10 +91,6 @@ function getItem(value: unknown, key: unknown): unknown {
 function getLength(value: unknown): number {
   if (typeof value === "string" || Array.isArray(value)) return value.length;
   return typeof value === "object" && value !== null ? Object.keys(value).length : 0;
-}
-
-function toList(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
 }
 
 function toText(value: unknown): string {

@@ -1,6 +1,7 @@
 import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Network } from "../../model/network/network.ts";
+import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { findNodesByHostname } from "../../model/node/rejoin.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
@@ -107,9 +108,4 @@ export function findConfig(view: View, key: string): Config {
     exactMatch ??
     findByIdOrName(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name })
   );
-}
-
-/** A node's name is its hostname, as in Docker. */
-export function getHostname(node: Node): string {
-  return node.description?.hostname ?? "";
 }

@@ -1,4 +1,5 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import { toHex } from "../../base/bytes.ts";
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Cluster, DerivedToken } from "../../model/cluster/cluster.ts";
@@ -76,10 +77,6 @@ function base36ToHex(text: string): string {
   let value = 0n;
   for (const digit of text) value = value * 36n + BigInt(Number.parseInt(digit, 36));
   return value.toString(16);
-}
-
-function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Compares in constant time, so that the duration does not reveal how much of a guess is right. */

@@ -1,3 +1,4 @@
+import { sum } from "../../base/collections.ts";
 import { invalid, precondition } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/cluster/command.ts";
@@ -142,10 +143,6 @@ function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | 
 
 function isDynamic({ PublishedPort = 0 }: PortConfig): boolean {
   return PublishedPort === 0;
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }
 
 function tooLargeError(subject: string, bytes: number, maxBytes: number, fix?: string): Error {

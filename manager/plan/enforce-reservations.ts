@@ -4,7 +4,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
+import { compareByAge, isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGenericResources } from "../../scheduler/generic-resources.ts";
 import { type Demand, getDemand, getExcessDemand, type ResourceAmounts } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
@@ -30,7 +30,7 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   const keptDemands = new Map<TaskId, Demand>();
   for (const task of hasEnoughCapacity
     ? liveTasks.filter(({ crowded: isCrowded }) => isCrowded)
-    : liveTasks.toSorted(byAge)) {
+    : liveTasks.toSorted(compareByAge)) {
     // A running task that is marked `crowded` keeps the mark until all tasks fit on the node.
     const isKept =
       hasEnoughCapacity || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, keptDemands);
@@ -96,8 +96,4 @@ class NodeCapacity {
     this.#memoryBytes -= memoryBytes;
     for (const [kind, count] of generic) this.#generic.set(kind, (this.#generic.get(kind) ?? 0) - count);
   }
-}
-
-function byAge(left: Task, right: Task): number {
-  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }

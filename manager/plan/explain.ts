@@ -2,11 +2,8 @@ import { getErrorMessage } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { findSchemaViolation } from "../../model/compat/node-schema.ts";
 import { getQuarantineReason } from "../../model/compat/tasks.ts";
-import { withHttpRoutePorts } from "../../model/http/route-ports.ts";
-import { needsImageStore } from "../../model/image/lookup.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
-import { getNetworkRequirements } from "../../model/network/requirements.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
@@ -17,11 +14,10 @@ import { getRejectionReasons } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
 import { staysDuringDrain } from "../volume/move-checks.ts";
-import { resolveAffinityRules } from "./index/affinity-rules.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
 import { describeVolumeNode, getSlotsAwaitingVolumeNode, getVolumeWaitReasons } from "./place/volume-affinity.ts";
-import { getTaskSpec } from "./reconcile/outdated.ts";
+import { buildGroup } from "./reconcile/rebalance.ts";
 
 /**
  * Lists, for every node, the reasons why the node cannot run the service's next task (or its pending replacement task).
@@ -60,21 +56,11 @@ export function createPlacementCheck(view: View, service: Service): (node: Node)
 function getNextTaskRequirements(view: View, service: ConfiguredService) {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
-  const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   const pendingSuccessor = [...view.tasksOfService(service.id)].find((task) => isPlacedAlone(task));
   const predecessor = pendingSuccessor === undefined ? undefined : clusterIndex.predecessorOf(pendingSuccessor);
   const requirements = buildRequirements(
     {
-      spec: getTaskSpec(service),
-      specVersion: service.specVersion,
-      ports: service.endpoint.ports,
-      networkNeeds: getNetworkRequirements(
-        getTaskSpec(service),
-        view,
-        withHttpRoutePorts(service.endpoint.ports, service),
-      ),
-      needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
-      ...(neighbours === undefined ? {} : { neighbours }),
+      ...buildGroup(service, { view, clusterIndex }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },
     serviceLoad,

@@ -3,7 +3,14 @@ import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isAssigned, isDesiredAlive, isTerminal, markOrphaned, type Task } from "../../model/task/task.ts";
+import {
+  compareByAge,
+  isAssigned,
+  isDesiredAlive,
+  isTerminal,
+  markOrphaned,
+  type Task,
+} from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { getSlotKey } from "./index/slot.ts";
@@ -115,7 +122,7 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
   return [...Map.groupBy(stoppedTasks, getTaskSlot)].flatMap(([slot, history]) => {
-    const excessTasks = history.sort(byAge).slice(0, Math.max(0, history.length - limit));
+    const excessTasks = history.sort(compareByAge).slice(0, Math.max(0, history.length - limit));
     const requiredTask = findRequiredTask(service, history);
     // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
     // already run.
@@ -135,8 +142,4 @@ function findRequiredTask(service: Service, history: readonly Task[]): Task | un
   }
   if (updateStatus === undefined || updateStatus.completedAt !== undefined) return undefined;
   return history.findLast((task) => task.byUpdate === true && task.meta.createdAt >= updateStatus.startedAt);
-}
-
-function byAge(left: Task, right: Task): number {
-  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }

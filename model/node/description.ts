@@ -1,4 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
+import { asArray } from "../../base/json.ts";
 import type { View } from "../cluster/view.ts";
 import type { Node } from "./node.ts";
 
@@ -14,16 +15,12 @@ export function getHostname({ description }: Pick<Node, "description">): string 
 
 /** Returns the subnets of the node's host. The caller must validate them. */
 export function getHostSubnets({ description }: Node): readonly string[] {
-  return toList(description?.networks).filter((network) => typeof network === "string");
+  return asArray(description?.networks).filter((network) => typeof network === "string");
 }
 
 /** Returns whether the node is up and a host process is listening on the TCP port. */
 export function isListening({ status, description }: Node, port: number): boolean {
-  return status?.state === "ready" && toList(description?.listening).includes(port);
-}
-
-function toList(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
+  return status?.state === "ready" && asArray(description?.listening).includes(port);
 }
 
 /** Returns the node's hostname, or its ID if it has no hostname. */

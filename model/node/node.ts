@@ -174,3 +174,7 @@ export interface CertificateRecord {
    */
   readonly keys: readonly string[];
 }
+
+export function isOrWillBeManager({ spec, manager }: Node): boolean {
+  return spec.Role === "manager" || manager !== undefined;
+}

@@ -282,3 +282,11 @@ export function markOrphaned(task: Task, now: Instant): Task {
   const message = "Task belonged to a node that has been deleted";
   return { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } };
 }
+
+export function compareByAge(left: Task, right: Task): number {
+  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
+}
+
+export function hasFailed({ status }: Task): boolean {
+  return status.state === "failed" || status.state === "rejected";
+}

@@ -1,12 +1,7 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { RestoreRequest } from "../../manager/api/backend.ts";
-import {
-  findPredecessor,
-  isManager,
-  listScheduledJobs,
-  listWorkToSuspend,
-} from "../../manager/control/cluster/restore.ts";
+import { findPredecessor, listScheduledJobs, listWorkToSuspend } from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
 import { loadManagerFeatures } from "../../manager/features/registry.ts";
 import { Store } from "../../manager/io/store.ts";
@@ -16,6 +11,7 @@ import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { JoinCommand } from "../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import { getHostname } from "../../model/node/description.ts";
+import { isOrWillBeManager } from "../../model/node/node.ts";
 import { importSnapshot } from "../../raft/io/import-snapshot.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Addresses } from "../host/address.ts";
@@ -140,7 +136,7 @@ function buildResult(
     OtherNodes: nodes.map((other) => ({
       ID: other.id,
       Hostname: getHostname(other),
-      WasManager: isManager(other),
+      WasManager: isOrWillBeManager(other),
       IsReplaced: other === predecessor,
     })),
   };

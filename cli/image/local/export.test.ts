@@ -4,13 +4,14 @@ import { createServer } from "node:http";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import { createTar, type TarEntry } from "../../../base/tar.ts";
 import type { Context } from "../../command.ts";
 import { createConfig, FakeDocker } from "../test/fake-docker.ts";
 import { readArchive } from "./archive.ts";
 import { LocalDocker } from "./docker.ts";
 import { exportImage } from "./export.ts";
-import { type ExportedImage, getDigest } from "./exported-image.ts";
+import type { ExportedImage } from "./exported-image.ts";
 import { readRange, Spool } from "./spool.ts";
 
 const [base, app] = [Buffer.from("base"), Buffer.from("app")];
@@ -23,7 +24,7 @@ function createSpool(): Spool {
 }
 
 async function readLayer(image: ExportedImage, layer: Buffer): Promise<string | undefined> {
-  const range = (await image.readLayers([getDigest(layer)])).get(getDigest(layer));
+  const range = (await image.readLayers([getContentDigest(layer)])).get(getContentDigest(layer));
   return range && (await readRange(range)).toString();
 }
 
@@ -35,10 +36,10 @@ describe("the archive of docker save", () => {
   }
   const toBlob = (content: Buffer): TarEntry => ({
     kind: "file",
-    path: `blobs/${getDigest(content).replace(":", "/")}`,
+    path: `blobs/${getContentDigest(content).replace(":", "/")}`,
     content,
   });
-  const describeBlob = (content: Buffer) => ({ digest: getDigest(content) });
+  const describeBlob = (content: Buffer) => ({ digest: getContentDigest(content) });
   const createManifest = (config: Buffer, layer: Buffer) =>
     toJson({ config: describeBlob(config), layers: [describeBlob(layer)] });
 
@@ -54,8 +55,8 @@ describe("the archive of docker save", () => {
       { kind: "link", path: "a/layer.tar", target: "../b/layer.tar" },
       { kind: "file", path: "b/layer.tar", content: app },
     ]);
-    expect(await readLayer(await read(archive, getDigest(config)), app)).toBe("app");
-    await expect(read(archive.subarray(0, 2_000), getDigest(config))).rejects.toThrow("truncated");
+    expect(await readLayer(await read(archive, getContentDigest(config)), app)).toBe("app");
+    await expect(read(archive.subarray(0, 2_000), getContentDigest(config))).rejects.toThrow("truncated");
   });
 
   test("reads every fully downloaded platform from the containerd image store, and skips attestations", async () => {
@@ -67,10 +68,10 @@ describe("the archive of docker save", () => {
     const entries = [index, ...manifests, ...configs].map(toBlob);
     entries.push({ kind: "file", path: "index.json", content: toJson({ manifests: [describeBlob(index)] }) });
 
-    const image = await read(createTar([...entries, toBlob(compressed)]), getDigest(index));
+    const image = await read(createTar([...entries, toBlob(compressed)]), getContentDigest(index));
     expect(image.configs.map(({ platform }) => platform.Architecture)).toEqual(["amd64", "arm64"]);
     expect(await readLayer(image, app)).toBe("compressed app");
-    await expect(read(createTar(entries), getDigest(index))).rejects.toThrow("without its layers");
+    await expect(read(createTar(entries), getContentDigest(index))).rejects.toThrow("without its layers");
   });
 });
 
@@ -90,16 +91,16 @@ describe("an engine on this host", () => {
         body: body && new Uint8Array(body),
       });
     for (const blob of [base, app, config]) {
-      if (blob !== app && (await send("HEAD", `blobs/${getDigest(blob)}`)).ok) continue;
+      if (blob !== app && (await send("HEAD", `blobs/${getContentDigest(blob)}`)).ok) continue;
       const location = (await send("POST", "blobs/uploads/")).headers.get("location") ?? "";
       await send("PATCH", location, blob);
-      await send("PUT", `${location}?digest=${getDigest(blob)}`);
+      await send("PUT", `${location}?digest=${getContentDigest(blob)}`);
       if (blob !== config) sent.push(blob.toString());
     }
     await send(
       "PUT",
       `manifests/${tag}`,
-      toJson({ layers: [base, app].map((layer) => ({ digest: getDigest(layer) })) }),
+      toJson({ layers: [base, app].map((layer) => ({ digest: getContentDigest(layer) })) }),
     );
   }
 
@@ -128,7 +129,7 @@ describe("an engine on this host", () => {
     const docker = new LocalDocker(context, { ...command.environment, DOCKER_HOST: `unix://${directory}/engine.sock` });
     const image = await exportImage(
       context,
-      { Id: getDigest(config), Architecture: "amd64" },
+      { Id: getContentDigest(config), Architecture: "amd64" },
       { docker, spool: createSpool() },
     );
     return { image, sent, tags, calls: command.takeCalls() };

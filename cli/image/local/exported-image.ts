@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import type { Platform } from "../../../model/image/api.ts";
 import type { FileRange } from "./spool.ts";
 
@@ -32,12 +32,8 @@ export function parseConfig(content: Buffer): ImageConfig {
   const { os = "", architecture = "", rootfs } = JSON.parse(content.toString()) as ConfigFile;
   return {
     content,
-    id: getDigest(content),
+    id: getContentDigest(content),
     platform: { OS: os, Architecture: architecture },
     diffIds: rootfs?.diff_ids ?? [],
   };
-}
-
-export function getDigest(content: Buffer): string {
-  return `sha256:${createHash("sha256").update(content).digest("hex")}`;
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { FileHandle } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { getDigest } from "./exported-image.ts";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import type { FileRange, Spool } from "./spool.ts";
 
 /**
@@ -86,7 +86,7 @@ export class LayerReceiver {
         if (!(Number(request.headers["content-length"]) <= maxManifestBytes)) return reply(413);
         const manifest = Buffer.concat(await request.toArray());
         this.manifests.set(reference, manifest);
-        return reply(201, { "docker-content-digest": getDigest(manifest) });
+        return reply(201, { "docker-content-digest": getContentDigest(manifest) });
       }
       default:
         return reply(pathname === "/v2/" ? 200 : 404, { "docker-distribution-api-version": "registry/2.0" });

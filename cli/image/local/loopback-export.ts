@@ -2,10 +2,11 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { finished } from "node:stream/promises";
 import { getErrorMessage } from "../../../base/error.ts";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import { CliError } from "../../../client/error.ts";
 import { createApi, type DaemonApi } from "../../api/client.ts";
 import type { Context } from "../../command.ts";
-import { type ExportedImage, getDigest, parseConfig } from "./exported-image.ts";
+import { type ExportedImage, parseConfig } from "./exported-image.ts";
 import { LayerReceiver } from "./layer-receiver.ts";
 import { type FileRange, readRange, type Spool } from "./spool.ts";
 
@@ -53,7 +54,7 @@ export async function exportThroughLoopback(source: ExportSource): Promise<Expor
   const first = await receivePush(source, (digest) => digest !== source.imageId);
   const range = first.blobs.get(source.imageId);
   const content = range && (await readRange(range));
-  if (content === undefined || getDigest(content) !== source.imageId)
+  if (content === undefined || getContentDigest(content) !== source.imageId)
     throw new LoopbackError("Docker did not send the image's config");
   const config = parseConfig(content);
   const getLayers = ({ digests, blobs }: ReceivedImage) =>

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import { createTar } from "../../../base/tar.ts";
-import { getDigest } from "../local/exported-image.ts";
 
 /**
  * The fake `docker` script. `build` selects the image that was prepared for the --platform value. `inspect` and `save`
@@ -26,7 +26,9 @@ esac
 `;
 
 export function createConfig(layers: readonly Buffer[], architecture = "amd64", os = "linux"): Buffer {
-  return Buffer.from(JSON.stringify({ os, architecture, rootfs: { type: "layers", diff_ids: layers.map(getDigest) } }));
+  return Buffer.from(
+    JSON.stringify({ os, architecture, rootfs: { type: "layers", diff_ids: layers.map(getContentDigest) } }),
+  );
 }
 
 /** A fake `docker` command that behaves like a remote engine with the classic image store. */
@@ -50,7 +52,7 @@ export class FakeDocker {
   setImage(contents: readonly string[], architecture = "amd64"): void {
     const layers = contents.map((content) => Buffer.from(content));
     const config = createConfig(layers, architecture);
-    const Id = getDigest(config);
+    const Id = getContentDigest(config);
     const manifest = [{ Config: "config.json", Layers: layers.map((_, index) => `${index}/layer.tar`) }];
     const archive = createTar([
       { kind: "file", path: "manifest.json", content: Buffer.from(JSON.stringify(manifest)) },

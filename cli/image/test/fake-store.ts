@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { gunzipSync } from "node:zlib";
+import { getContentDigest } from "../../../base/io/digest.ts";
 import type { ImageSummary, PushImageRequest, PushImageResponse } from "../../../model/image/api.ts";
-import { getDigest, parseConfig } from "../local/exported-image.ts";
+import { parseConfig } from "../local/exported-image.ts";
 
 /** Serves the image routes and the node list from memory, and forwards all other requests to a cluster. */
 export class FakeStore {
@@ -56,16 +57,16 @@ export class FakeStore {
       case "GET /skein/v1/images":
         return [200, this.images];
       case "POST /skein/v1/images/missing": {
-        const stored = this.uploads.map((content) => getDigest(Buffer.from(content)));
+        const stored = this.uploads.map((content) => getContentDigest(Buffer.from(content)));
         return [200, { Missing: JSON.parse(body.toString()).DiffIDs.filter((id: string) => !stored.includes(id)) }];
       }
       case "POST /skein/v1/images/layers": {
         const failure = this.uploadFailures.shift();
         if (failure !== undefined) return [failure, { message: failure === 503 ? "no leader" : "no space left on w1" }];
         const content = gunzipSync(body);
-        if (getDigest(content) !== query.get("diffId")) return [400, { message: "wrong diff ID" }];
+        if (getContentDigest(content) !== query.get("diffId")) return [400, { message: "wrong diff ID" }];
         this.uploads.push(content.toString());
-        return [200, { DiffID: getDigest(content), Digest: getDigest(body), Size: body.length }];
+        return [200, { DiffID: getContentDigest(content), Digest: getContentDigest(body), Size: body.length }];
       }
       case "POST /skein/v1/images":
         return [200, this.#commit(JSON.parse(body.toString()), query.get("stack") ?? "")];
@@ -81,7 +82,7 @@ export class FakeStore {
 
   #commit({ Name, Configs }: PushImageRequest, Stack: string): PushImageResponse {
     const configs = Configs.map((config) => parseConfig(Buffer.from(config, "base64")));
-    const Digest = getDigest(Buffer.from(Configs.join()));
+    const Digest = getContentDigest(Buffer.from(Configs.join()));
     const Platforms = configs.map(({ platform }) => platform);
     const Nodes = ["m1", "w1"].map((Hostname) => ({ ID: Hostname, Hostname, Available: true }));
     const details = { Size: 2_048, UpdatedAt: new Date(0).toISOString(), Services: [] };

@@ -1,3 +1,4 @@
+import { formatSeconds } from "../../../base/duration.ts";
 import { isLeaderWaitingForTask } from "../../../client/compat/responses.ts";
 import { CliError } from "../../../client/error.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
@@ -118,8 +119,4 @@ function describeProgress({ State, From, To, Progress }: ServiceMove, percentSte
   const percent = Math.floor((100 * fraction) / percentStep) * percentStep;
   const subject = Pass === 1 ? formatBytes(Size) : `changes in ${formatBytes(PassSize)} of files`;
   return `Copying ${subject} to ${To} (pass ${Pass}): ${percent}%${estimate}`;
-}
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1_000).toFixed(1)}s`;
 }

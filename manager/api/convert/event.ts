@@ -1,9 +1,9 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "../backend.ts";
-import { getHostname } from "../rows.ts";
 
 /** Converts a committed change to a Docker event. Returns undefined if Docker has no such event. */
 export function convertEvent(committed: CommittedChange): SwarmEvent | undefined {

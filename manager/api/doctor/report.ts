@@ -1,7 +1,7 @@
 import { addToCount } from "../../../base/collections.ts";
 import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/network/doctor.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getHostname } from "../rows.ts";
 
 export interface Problem {
   readonly cause: string;

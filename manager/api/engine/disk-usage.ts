@@ -1,4 +1,4 @@
-import { asArray, asString, getField } from "../json.ts";
+import { asArray, asString, getField } from "../../../base/json.ts";
 import type { Document } from "./container-endpoints.ts";
 
 interface ObjectType {

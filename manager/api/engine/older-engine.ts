@@ -1,8 +1,8 @@
 import { badRequest } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { checkEngineSupport, formatEngineTooOldMessage } from "../../../model/service/engine-api.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import { splitUrl } from "../http/api-version.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import { type Document, type Endpoint, getRequestedEndpoints } from "./container-endpoints.ts";
 
 /*

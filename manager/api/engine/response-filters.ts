@@ -1,5 +1,5 @@
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import { getImageNames, type VisibleObjects } from "./visible-objects.ts";
 
 /** A parsed engine response. */

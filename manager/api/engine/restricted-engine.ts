@@ -1,10 +1,10 @@
 import type { SkeinError } from "../../../base/error.ts";
+import { asArray } from "../../../base/json.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { parseFilters } from "../filters.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import { chunkByLines } from "../http/streams.ts";
-import { asArray } from "../json.ts";
 import type { Engine } from "./engine.ts";
 import { parseJsonLossless } from "./exact-json.ts";
 import {

@@ -1,8 +1,8 @@
 import { SkeinError } from "../../../base/error.ts";
+import { asObject, asString, getField } from "../../../base/json.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { listNetworkPrivileges, listTaskPrivileges } from "../../authz/rbac/privileges.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
-import { asObject, asString, getField } from "../json.ts";
 import type { Engine } from "./engine.ts";
 import { restrictEngine } from "./restricted-engine.ts";
 import { withoutLogDetails } from "./secret-env.ts";

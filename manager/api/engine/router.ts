@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../base/id.ts";
+import { asString, getField } from "../../../base/json.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Call, ClusterClient } from "../call.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
-import { asString, getField } from "../json.ts";
 import { createEngine, type Engine } from "./engine.ts";
 import { restrictEngine } from "./restricted-engine.ts";
 import { restrictTarget } from "./restricted-target.ts";

@@ -1,6 +1,6 @@
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { secretEnvLabel } from "../../../model/service/secret-env.ts";
 import { splitUrl } from "../http/api-version.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 
 /** Removes the values of secret environment variables from a container's inspect response. Applies to every role. */
 export function withoutSecretEnv(container: unknown): unknown {

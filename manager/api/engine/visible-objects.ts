@@ -1,4 +1,5 @@
 import { asId } from "../../../base/id.ts";
+import { asArray, asString, getField } from "../../../base/json.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -11,7 +12,6 @@ import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
 import { belongsToOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
-import { asArray, asString, getField } from "../json.ts";
 import { getSwarmId } from "../network/lookup.ts";
 
 /** Labels that Skein sets on the containers of tasks. */

@@ -50,3 +50,7 @@ export async function* chunkByLines(parts: AsyncIterable<Uint8Array>): AsyncGene
   const rest = Buffer.concat(pending);
   if (rest.length > 0) yield rest;
 }
+
+export function encodeJsonLine(value: object): Uint8Array {
+  return Buffer.from(`${JSON.stringify(value)}\n`);
+}

@@ -1,12 +1,12 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { asArray, asString, getField } from "../../../base/json.ts";
 import { withRegistryBoundAuth } from "../../../model/compat/services.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getAuthForImage, getRepository } from "../../../model/service/registry-auth.ts";
 import type { Placement } from "../../../model/service/spec.ts";
 import { isVisible } from "../../authz/rbac/visible-view.ts";
 import { type BufferedResponse, bufferResponse, type Call, json } from "../call.ts";
-import { asArray, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 import { listVisibleServices } from "../rows.ts";
 import { inspectStoredImage } from "./distribution.ts";

@@ -2,13 +2,13 @@ import type { Clock } from "../../../base/clock.ts";
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { getField } from "../../../base/json.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert/log.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { chunkByLines } from "../http/streams.ts";
-import { getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } from "./record-stream.ts";
 

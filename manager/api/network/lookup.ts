@@ -1,4 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { attachmentLabel } from "../../../model/labels/attachment.ts";
 import { takeoverLabel } from "../../../model/labels/takeover.ts";
 import { localDrivers } from "../../../model/network/local.ts";
@@ -7,7 +8,6 @@ import type { Engine } from "../engine/engine.ts";
 import { type ClusterResult, tryCluster } from "../forwarding/try-cluster.ts";
 import { readJson } from "../http/body.ts";
 import { parseStrictBoolean } from "../http/query.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 
 /**

@@ -1,9 +1,9 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { type Filters, hasAnyLabel, hasExactLabels, parseUntilFilter, readFilters } from "../filters.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 import { gatewayLabel, isPrivateGateway, isSwarmNetwork, predefinedNetworks } from "./lookup.ts";
 

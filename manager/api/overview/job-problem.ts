@@ -2,6 +2,7 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { hasFailed } from "../../../model/task/task.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
 /**
@@ -22,10 +23,7 @@ export function findJobProblems(
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
   // For a scheduled job, failures are reported from its run history rather than from its tasks.
-  const failedTask =
-    runs === undefined
-      ? unfinishedTasks.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
-      : undefined;
+  const failedTask = runs === undefined ? unfinishedTasks.findLast(hasFailed) : undefined;
   const problemTask = waitingTask ?? failedTask;
   if (problemTask === undefined) return [];
   const name = spec.Name;

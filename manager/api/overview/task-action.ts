@@ -3,11 +3,12 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { hasFailed } from "../../../model/task/task.ts";
 
 /** Returns the newest failed task. Returns undefined if that task never had a container, because it then has no log. */
 export function findLastFailedTask(tasks: readonly Task[]): Task | undefined {
   const last = tasks
-    .filter(({ status }) => status.state === "failed" || status.state === "rejected")
+    .filter(hasFailed)
     .sort((left, right) => left.meta.createdAt - right.meta.createdAt)
     .at(-1);
   return last?.status.containerId === undefined ? undefined : last;

@@ -9,7 +9,7 @@ import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
-import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { hasFailed, isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
@@ -234,10 +234,6 @@ function getPreviousTasks(task: Task, tasks: readonly Task[]): readonly Task[] {
   return tasks
     .filter((other) => getSlotKey(other) === getSlotKey(task) && other.meta.createdAt < task.meta.createdAt)
     .sort((left, right) => right.meta.createdAt - left.meta.createdAt);
-}
-
-function hasFailed({ status }: Task): boolean {
-  return status.state === "failed" || status.state === "rejected";
 }
 
 function getSlotKey({ slot, nodeId }: Task): number | string | undefined {

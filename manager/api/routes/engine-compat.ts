@@ -1,9 +1,9 @@
+import { asArray, asObject, getField } from "../../../base/json.ts";
 import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { convertDiskUsage } from "../engine/disk-usage.ts";
 import { parseJsonLossless } from "../engine/exact-json.ts";
 import { rejectUnsupportedUpdateFields } from "../engine/older-engine.ts";
 import { readJson } from "../http/body.ts";
-import { asArray, asObject, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /**

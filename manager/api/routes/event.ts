@@ -4,6 +4,7 @@ import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 import { convertEvent } from "../convert/event.ts";
 import { type Filters, hasExactLabels, matchesAny, parseFilters } from "../filters.ts";
 import { parseTimestamp } from "../http/query.ts";
+import { encodeJsonLine } from "../http/streams.ts";
 
 /** The leader sends the swarm's events, and the receiving node adds its engine's events. */
 export function eventRoutes(clock: Clock): readonly ClusterRoute[] {
@@ -51,18 +52,14 @@ interface EventSource {
 
 async function* streamEventLines({ past, changes, first, filters }: EventSource): AsyncGenerator<Uint8Array> {
   try {
-    for (const event of past) if (matches(event, filters)) yield encodeEvent(event);
+    for (const event of past) if (matches(event, filters)) yield encodeJsonLine(event);
     for (let step = await first; !step.done; step = await changes.next()) {
       const event = convertEvent(step.value);
-      if (event !== undefined && matches(event, filters)) yield encodeEvent(event);
+      if (event !== undefined && matches(event, filters)) yield encodeJsonLine(event);
     }
   } finally {
     await changes.return?.();
   }
-}
-
-function encodeEvent(event: SwarmEvent): Uint8Array {
-  return Buffer.from(`${JSON.stringify(event)}\n`);
 }
 
 const objectTypes = [

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { SkeinError } from "../../../base/error.ts";
+import { asObject, asString } from "../../../base/json.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
@@ -12,7 +13,6 @@ import { adjustSpec } from "../convert/adjust-spec.ts";
 import { readJson } from "../http/body.ts";
 import { FailedLookups } from "../image/failed-lookups.ts";
 import { inspectDistribution, readErrorMessage, resolveTag } from "../image/resolve.ts";
-import { asObject, asString } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Routes that need the current digest of an image tag. This node's engine fetches the digest from the registry. */

@@ -1,11 +1,11 @@
 import type * as answer from "../../../model/api/responses.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type ClusterRoute, json, readRoute } from "../call.ts";
 import { buildResponse } from "../convert/meta.ts";
 import { convertCluster } from "../convert/swarm.ts";
-import { getHostname } from "../rows.ts";
 
 /** Routes for the cluster-wide part of `/info` and `/skein/v1/status`. */
 export function infoRoutes(): readonly ClusterRoute[] {

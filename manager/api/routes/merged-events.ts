@@ -1,11 +1,11 @@
 import type { Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { getField } from "../../../base/json.ts";
 import type { ApiLog } from "../call.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
 import { parseTimestamp } from "../http/query.ts";
 import { chunkByLines, mergeStreams } from "../http/streams.ts";
-import { getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 
 interface EventDependencies {

@@ -1,5 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { flag, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
@@ -22,7 +23,6 @@ import { tryClusterUnparsed } from "../forwarding/try-cluster.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList, prependToList } from "../http/json-list.ts";
 import { parseStrictBoolean } from "../http/query.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 import {
   getSwarmId,

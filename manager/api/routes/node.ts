@@ -1,10 +1,11 @@
+import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { convertNode } from "../convert/node.ts";
 import { type Filters, hasLabels, matchesAny, parseEnumFilter, readFilters } from "../filters.ts";
 import { jsonList } from "../http/json-list.ts";
-import { findNode, getHostname } from "../rows.ts";
+import { findNode } from "../rows.ts";
 
 export function nodeRoutes(): readonly ClusterRoute[] {
   return [readRoute("/nodes", "view", listNodes), readRoute("/nodes/:id", "view", getNode)];

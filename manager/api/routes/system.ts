@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import type { Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { SwarmState } from "../backend.ts";
 import type { ApiLog } from "../call.ts";
@@ -9,7 +10,6 @@ import { formatRfc3339 } from "../convert/meta.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
 import { apiVersion, minApiMinor, minApiVersion } from "../http/api-version.ts";
 import { withNegotiatedFormat } from "../http/event-format.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { getControllerWarnings } from "./limit-warnings.ts";
 import { watchAllEvents } from "./merged-events.ts";

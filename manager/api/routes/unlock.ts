@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { getField } from "../../../base/json.ts";
 import { times } from "../../../base/limit.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
@@ -7,7 +8,6 @@ import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
-import { getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Routes for `docker swarm unlock` and `docker swarm unlock-key`. */

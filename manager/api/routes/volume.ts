@@ -1,8 +1,8 @@
 import { SkeinError } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { type Filters, hasAnyLabel, hasExactLabels, parseBooleanFilter, parseFilters } from "../filters.ts";
 import { readJson } from "../http/body.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Volume routes that Skein intercepts, because the engine's own behavior would differ from what clients expect. */

@@ -1,8 +1,8 @@
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { attachmentLabel, connectedOption, defaultRouteOption } from "../../../model/labels/attachment.ts";
 import type { ContainerNetworking } from "../../../model/network/container-networking.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import { type Document, type Endpoint, toEndpoint, withoutGateway } from "../engine/container-endpoints.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import { getSwarmId, isPrivateGateway, isSwarmNetwork } from "../network/lookup.ts";
 
 /** An existing container and its network connections. */

@@ -1,6 +1,6 @@
+import { asArray, asObject, getField } from "../../../base/json.ts";
 import { requestOption } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-endpoints.ts";
-import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { isIP } from "node:net";
 import { badRequest } from "../../../base/error.ts";
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { limits } from "../../../base/limit.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-endpoints.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 
 /**
  * The label on a container whose ports are published by Skein instead of Docker Engine. Its value is the `PortBindings`

@@ -1,5 +1,5 @@
+import { asArray, getField } from "../../../base/json.ts";
 import type { Filters } from "../filters.ts";
-import { asArray, getField } from "../json.ts";
 
 /** Maps each port filter of `docker ps` to the field of `Ports` that the filter compares. */
 const portFields = { publish: "PublicPort", expose: "PrivatePort" } as const;

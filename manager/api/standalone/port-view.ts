@@ -1,6 +1,6 @@
+import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import type { Document } from "../engine/container-endpoints.ts";
-import { asArray, asObject, asString, getField } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 
 /*

@@ -3,6 +3,7 @@ import type { CommandResult, JoinCommand } from "../../../model/cluster/command.
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { isOrWillBeManager } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -25,7 +26,7 @@ export function adoptBackup(
   // Copy the labels of this host's previous node, so that placement constraints still match a rebuilt server.
   const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
-  const lost = backupNodes.filter(isManager).map(({ id }) => id);
+  const lost = backupNodes.filter(isOrWillBeManager).map(({ id }) => id);
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
   for (const { onClusterRestore } of context.features) onClusterRestore?.(draft, context.now);
   failUnfinishedReleases(draft);
@@ -58,10 +59,6 @@ export function resumeSchedules(draft: Draft): CommandResult {
 
 export function listScheduledJobs(view: View): readonly Service[] {
   return [...view.services()].filter(({ runs, removedAt }) => runs !== undefined && removedAt === undefined);
-}
-
-export function isManager({ spec, manager }: Node): boolean {
-  return spec.Role === "manager" || manager !== undefined;
 }
 
 /**

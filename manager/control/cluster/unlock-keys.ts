@@ -4,7 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
-import type { Node } from "../../../model/node/node.ts";
+import { isOrWillBeManager } from "../../../model/node/node.ts";
 import { requireAutolock } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster } from "../check.ts";
@@ -20,7 +20,7 @@ export function getUpdatedUnlockKeys(
   if (!command.spec.EncryptionConfig.AutoLockManagers) return isAutolocked(draft) ? { toldUnlockKey: "" } : {};
   const isEnabling = !isAutolocked(draft);
   if (!isEnabling && command.rotatesUnlockKey !== true) return {};
-  if (isEnabling) for (const node of draft.nodes()) if (isManager(node)) requireAutolock(node);
+  if (isEnabling) for (const node of draft.nodes()) if (isOrWillBeManager(node)) requireAutolock(node);
   const newest = assertPresent(command.newUnlockKey, "a new unlock key");
   return { unlockKeys: [newest, ...(getCluster(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }
@@ -40,8 +40,4 @@ export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind:
 /** Whether autolock is enabled, even if the key has not been revealed to a user yet. */
 export function isAutolocked(draft: Draft): boolean {
   return getCluster(draft).spec.EncryptionConfig.AutoLockManagers;
-}
-
-function isManager({ spec, manager }: Node): boolean {
-  return spec.Role === "manager" || manager !== undefined;
 }

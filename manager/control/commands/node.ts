@@ -1,12 +1,13 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../../model/parse/node-spec.ts";
 import { getIdParameter, respondOk } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
 import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts";
-import { findNode, getHostname } from "../../api/rows.ts";
+import { findNode } from "../../api/rows.ts";
 import { describeNodeChanges } from "../audit/describe.ts";
 import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "../cluster/node.ts";
 import { rejectRemovalWithData } from "../volume.ts";

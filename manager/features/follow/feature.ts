@@ -1,8 +1,7 @@
 import type * as answer from "../../../model/api/responses.ts";
 import { buildResponse, formatOptionalRfc3339 } from "../../api/convert/meta.ts";
 import type { Feature } from "../feature.ts";
-import { findUpdateNotices } from "./notices.ts";
-import { findFollowProblems } from "./problems.ts";
+import { findFollowProblems, findUpdateNotices } from "./problems.ts";
 
 /** Updates a service when its image tag points to a new image. */
 export const follow: Feature = {

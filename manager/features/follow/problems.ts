@@ -1,10 +1,13 @@
+import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getFollowInterval } from "../../../model/service/follow.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { Notice } from "../feature.ts";
 
 /** Reports why a service is not updated automatically from the image tag that it follows. */
 export function findFollowProblems(service: Service): readonly Problem[] {
@@ -48,4 +51,22 @@ export function findFollowProblems(service: Service): readonly Problem[] {
 export function isRolledBackImageSkipped(service: Service): boolean {
   const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
   return digest !== undefined && getAutomaticRollback(service)?.image.endsWith(`@${digest}`) === true;
+}
+
+/** A webhook that was unreachable for longer than this does not receive the notice. */
+const noticeLifetimeMs = 24 * 3_600_000;
+
+/**
+ * Returns a notice for each service that was recently updated automatically. Only the service's last update is
+ * reported.
+ */
+export function findUpdateNotices(view: View, now: Instant): readonly Notice[] {
+  return [...view.services()].flatMap(({ id, spec, follow }) => {
+    const update = follow?.update;
+    if (update === undefined || now - update.at > noticeLifetimeMs) return [];
+    const { at, from, to } = update;
+    const about = { kind: "service", id, name: spec.Name } as const;
+    const title = `Updating ${spec.Name}, because ${getTaggedName(to)} points to a new image`;
+    return [{ id: `follow/${id}/${at}`, about, title, details: `${from} → ${to}`, at }];
+  });
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
+import { compareByAge, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
 /**
  * A replica slot. It represents one replica of a service, and is filled by a succession of tasks. A slot is identified
@@ -27,7 +27,7 @@ export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number 
 /** Groups tasks into slots by slot number. */
 export function groupSlotsByNumber(tasks: readonly Task[]): readonly Slot[] {
   return [...Map.groupBy(withoutRemovedTasks(tasks), (task) => task.slot)].map(([number, members]) => {
-    const sortedTasks = members.length > 1 ? members.sort(byAge) : members;
+    const sortedTasks = members.length > 1 ? members.sort(compareByAge) : members;
     return {
       number,
       tasks: sortedTasks,
@@ -60,14 +60,9 @@ export function groupSlotsByNode(tasks: readonly Task[]): readonly Slot[] {
     task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }],
   );
   return [...Map.groupBy(placedTasks, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
-    const members = entries.map(({ task }) => task).sort(byAge);
+    const members = entries.map(({ task }) => task).sort(compareByAge);
     return { number: 0, nodeId, tasks: members, wanted: members.filter(isDesiredAlive) };
   });
-}
-
-/** Oldest first. IDs break ties, so that the order is deterministic. */
-function byAge(left: Task, right: Task): number {
-  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }
 
 function withoutRemovedTasks(tasks: readonly Task[]): readonly Task[] {

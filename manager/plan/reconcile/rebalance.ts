@@ -179,7 +179,11 @@ function isUnbalanced(service: ConfiguredService, context: RebalanceContext): bo
   return false;
 }
 
-function buildGroup(service: ConfiguredService, { view, clusterIndex }: RebalanceContext): Group {
+/** Describes the next task of the service for the scheduler. */
+export function buildGroup(
+  service: ConfiguredService,
+  { view, clusterIndex }: Pick<RebalanceContext, "view" | "clusterIndex">,
+): Group {
   const group = {
     spec: getTaskSpec(service),
     specVersion: service.specVersion,

@@ -2,6 +2,7 @@ import { badRequest } from "../../../base/error.ts";
 import { getFamily } from "../../../base/ip/address.ts";
 import { parseInterface } from "../../../base/ip/ipv4.ts";
 import { parseInterface6 } from "../../../base/ip/ipv6.ts";
+import { asString } from "../../../base/json.ts";
 import type { PluginMethod } from "./plugin-server.ts";
 
 const addressSpace = "skein";
@@ -51,8 +52,4 @@ function requestAddress(
 /** Throws INVALID if the string is not a subnet. */
 function parsePrefix(pool: string): number {
   return (getFamily(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
-}
-
-function asString(value: unknown): string {
-  return typeof value === "string" ? value : "";
 }

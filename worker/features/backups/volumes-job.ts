@@ -1,3 +1,4 @@
+import { sum } from "../../../base/collections.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
 import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
@@ -180,8 +181,4 @@ function summarizeBackupResults(results: readonly BackupResult[], firstPass: rea
     bytes: sum(results.map(({ bytes }) => bytes)),
     addedBytes: sum([...firstPass, ...results].map(({ addedBytes }) => addedBytes)),
   };
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

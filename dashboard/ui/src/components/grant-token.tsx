@@ -1,4 +1,5 @@
 import { type ReactNode, useState } from "react";
+import { toHex } from "../../../../base/bytes.ts";
 import type { Warnings } from "../../../../model/api/responses.ts";
 import { accessRoles } from "../../../../model/cluster/access.ts";
 import { callApi } from "../data/api.ts";
@@ -66,8 +67,4 @@ export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): React
       <NumberField label="Expires in (days)" min={1} placeholder="never" value={days} set={setDays} />
     </ActionDialog>
   );
-}
-
-function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
 import { attachmentLabel } from "../../../../model/labels/attachment.ts";
 import type { ContainerNetworking } from "../../../../model/network/container-networking.ts";
@@ -15,7 +16,6 @@ import {
 } from "../../engine/container-endpoints.ts";
 import { rejectUnsupportedConnectFields } from "../../engine/older-engine.ts";
 import { readJson } from "../../http/body.ts";
-import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
 import { type Container, diffConnections, parseContainer } from "../../standalone/connections.ts";

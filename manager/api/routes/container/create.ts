@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
 import { toOldPortFormat } from "../../../../model/compat/standalone.ts";
 import { attachmentLabel, managedLabel } from "../../../../model/labels/attachment.ts";
@@ -17,7 +18,6 @@ import {
 } from "../../engine/container-endpoints.ts";
 import { rejectUnsupportedFields, supportsMultipleNetworks, withLegacyMacAddress } from "../../engine/older-engine.ts";
 import { readJson } from "../../http/body.ts";
-import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, isDockerSwarmNetwork, isSwarmNetwork } from "../../network/lookup.ts";
 import { formatPortsLabel, parseBindings, portsLabel } from "../../standalone/port-bindings.ts";

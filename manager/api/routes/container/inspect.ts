@@ -1,10 +1,9 @@
-import { specImageLabel } from "../../../../model/image/engine-name.ts";
+import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
+import { isEngineImageName, specImageLabel } from "../../../../model/image/engine-name.ts";
 import { type ApiResponse, type BufferedResponse, bufferResponse, type Call } from "../../call.ts";
 import { parseJsonLossless } from "../../engine/exact-json.ts";
 import { withoutSecretEnv } from "../../engine/secret-env.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
-import { withInspectedImage, withListedImage } from "../../image/container-view.ts";
-import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
 import { withRequestedEndpoints } from "../../standalone/endpoint-view.ts";
@@ -105,4 +104,22 @@ function buildEngineUrl(
     params.set("all", "1"); // As in the engine, a limit implies `all`.
   }
   return `/v1.${minor}/containers/json?${params}`;
+}
+
+type Document = Readonly<Record<string, unknown>>;
+
+/**
+ * Rewrites the image name in an entry of the container list. An image from the cluster's image store has an internal
+ * name on the engine. That name is replaced with the image name from the service spec.
+ */
+function withListedImage(container: Document): Document {
+  const Image = asString(getField(container["Labels"], specImageLabel));
+  return Image !== "" && isEngineImageName(asString(container["Image"])) ? { ...container, Image } : container;
+}
+
+/** Like `withListedImage`, for a container's inspect response. */
+function withInspectedImage(container: Document): Document {
+  const config = asObject(container["Config"]);
+  const Config = withListedImage(config);
+  return Config === config ? container : { ...container, Config };
 }

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { asString } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
 import { attachmentLabel } from "../../../../model/labels/attachment.ts";
 import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
@@ -8,7 +9,6 @@ import type { PortBinding } from "../../../../model/task/standalone.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
 import { type ApiResponse, bufferResponse, type Call } from "../../call.ts";
 import { toOriginalRequest } from "../../engine/container-endpoints.ts";
-import { asString } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import type { Container } from "../../standalone/connections.ts";
 import { checkHostPorts } from "../../standalone/host-port-check.ts";

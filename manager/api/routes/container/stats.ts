@@ -1,12 +1,12 @@
 import { PassThrough } from "node:stream";
 import type { Clock } from "../../../../base/clock.ts";
+import { asArray } from "../../../../base/json.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
 import { type ApiResponse, bufferResponse, type Call, json } from "../../call.ts";
 import { mergeStreams } from "../../http/streams.ts";
-import { asArray } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /**

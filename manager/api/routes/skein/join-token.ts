@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { badRequest, SkeinError } from "../../../../base/error.ts";
+import { asObject } from "../../../../base/json.ts";
 import type { JoinTokenResponse } from "../../../../model/api/responses.ts";
 import { parseNodeSpec } from "../../../../model/parse/node-spec.ts";
 import { deriveJoinToken } from "../../../ca/join-token.ts";
@@ -7,7 +8,6 @@ import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, json } from "../../call.ts";
 import { requireCreatedId } from "../../convert/meta.ts";
 import { readJson } from "../../http/body.ts";
-import { asObject } from "../../json.ts";
 
 const maxLifetimeSeconds = 10 * 365 * 86_400;
 /**

@@ -2,7 +2,8 @@ import { setImmediate } from "node:timers/promises";
 import type { Clock } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import { wait } from "../../../../base/io/wait.ts";
-import type { LiveLine, LiveRow } from "../../../../model/api/live.ts";
+import { getField } from "../../../../base/json.ts";
+import type { LiveRow } from "../../../../model/api/live.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import { clusterNameLabel } from "../../../../model/cluster/name.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -11,7 +12,7 @@ import type { CommittedChange } from "../../backend.ts";
 import type { ApiResponse, Call } from "../../call.ts";
 import { tryCluster } from "../../forwarding/try-cluster.ts";
 import { serializeInBatches } from "../../http/json-list.ts";
-import { getField } from "../../json.ts";
+import { encodeJsonLine } from "../../http/streams.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { ProblemTracker } from "../../overview/problem-tracker.ts";
 import { type SummaryTable, summaries } from "../../overview/summary.ts";
@@ -55,7 +56,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
     changes.add(committed);
   });
   try {
-    yield encodeLine({ kind: "caller", caller, version: context.version });
+    yield encodeJsonLine({ kind: "caller", caller, version: context.version });
     let rows: View | undefined;
     let problems = "";
     let clusterName = "";
@@ -70,14 +71,14 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       else if (view !== undefined) yield* changes.take(view);
       rows = applied;
       const name = applied?.cluster()?.spec.Labels[clusterNameLabel] ?? "";
-      if (name !== clusterName) yield encodeLine({ kind: "cluster", name });
+      if (name !== clusterName) yield encodeJsonLine({ kind: "cluster", name });
       clusterName = name;
       const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
-      if (found !== problems) yield encodeLine({ kind: "problems", problems: JSON.parse(found || "[]") });
+      if (found !== problems) yield encodeJsonLine({ kind: "problems", problems: JSON.parse(found || "[]") });
       problems = found;
       if (now - managersFetchedAt >= keepaliveMs) {
         managersFetchedAt = now;
-        yield encodeLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
+        yield encodeJsonLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
       }
       await changes.wait(keepaliveMs);
       await wait(batchDelayMs, signal);
@@ -91,11 +92,11 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
 
 async function* streamSnapshot(view: View, changes: PendingChanges): AsyncGenerator<Uint8Array> {
   changes.clear();
-  yield encodeLine({ kind: "reset" });
+  yield encodeJsonLine({ kind: "reset" });
   for (const table of Object.keys(summaries) as SummaryTable[]) {
     yield* streamRowLines(table, summaries[table].all(view), []);
   }
-  yield encodeLine({ kind: "complete" });
+  yield encodeJsonLine({ kind: "complete" });
 }
 
 /**
@@ -208,8 +209,4 @@ function getStaleReason(context: LocalContext): string | undefined {
 
 function restrictView(caller: Caller, rows: View): View {
   return caller.role === "admin" ? rows : new VisibleView(caller, rows);
-}
-
-function encodeLine(value: LiveLine): Uint8Array {
-  return Buffer.from(`${JSON.stringify(value)}\n`);
 }

@@ -1,11 +1,12 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { getHostname } from "../../../../model/node/description.ts";
 import { formatStatusMessage } from "../../../../model/node/full-disk.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
-import { findNode, getHostname } from "../../rows.ts";
+import { findNode } from "../../rows.ts";
 
 /**
  * `GET /skein/v1/nodes/{id}/outage`: predicts the effect on tasks and quorum if the node failed or, with `drain=true`,

@@ -1,6 +1,6 @@
+import { asObject } from "../../../../base/json.ts";
 import { type ApiResponse, type Call, json } from "../../call.ts";
 import { tryCluster } from "../../forwarding/try-cluster.ts";
-import { asObject } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /** `GET /skein/v1/status`: returns this node's status and, if the leader is reachable, the status of the managers. */

@@ -2,13 +2,13 @@ import type { Duplex } from "node:stream";
 import type { Instant } from "../../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../../base/id.ts";
+import { asString, getField } from "../../../../base/json.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../../model/service/service.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { createEngine } from "../../../api/engine/engine.ts";
-import { asString, getField } from "../../../api/json.ts";
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { Autoscaler } from "../autoscaler.ts";
 

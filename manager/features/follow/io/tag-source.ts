@@ -1,5 +1,6 @@
 import { hasHttpsProxyConfigured, RegistryClient, RegistryError } from "../../../../base/io/registry-client.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { asObject } from "../../../../base/json.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { withRegistryBoundAuth } from "../../../../model/compat/services.ts";
 import {
@@ -19,7 +20,6 @@ import { bufferResponse } from "../../../api/call.ts";
 import type { Engine } from "../../../api/engine/engine.ts";
 import { getPlacementPlatforms } from "../../../api/image/pin.ts";
 import { parseDistribution, toPaddedBase64Url } from "../../../api/image/resolve.ts";
-import { asObject } from "../../../api/json.ts";
 import { rejectPrivilegeEscalation } from "../../../authz/rbac/image-trust.ts";
 
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;

@@ -6,10 +6,10 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { isImageStoreAvailable, listAvailableImageHolders } from "../../../../model/image/copies.ts";
 import type { Layer } from "../../../../model/image/image.ts";
 import { blobUploadChannel } from "../../../../model/image/node-protocol.ts";
+import { getHostname } from "../../../../model/node/description.ts";
 import { getExhaustedDirectories } from "../../../../model/node/full-disk.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { NodeBackend, ReadBackend } from "../../../api/backend.ts";
-import { getHostname } from "../../../api/rows.ts";
 
 export interface AvailableLayer {
   readonly layer: Layer;

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { getContentDigest } from "../../../../base/io/digest.ts";
 import { type BlobDescriptor, type ImageContent, type Layer, mediaTypes } from "../../../../model/image/image.ts";
 import type { ImageConfig } from "./request.ts";
 
@@ -23,7 +23,7 @@ export function assembleImage(configs: readonly ImageConfig[], getLayer: (diffId
   };
   const addDocument = (mediaType: string, bytes: Buffer): BlobDescriptor => {
     documents.push(bytes);
-    return addBlob({ digest: getDigest(bytes), size: bytes.length, mediaType });
+    return addBlob({ digest: getContentDigest(bytes), size: bytes.length, mediaType });
   };
   const addManifest = (mediaType: string, fields: object): BlobDescriptor =>
     addDocument(mediaType, Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, ...fields })));
@@ -37,8 +37,4 @@ export function assembleImage(configs: readonly ImageConfig[], getLayer: (diffId
     first !== undefined && second === undefined ? first : addManifest(mediaTypes.index, { manifests });
   const content = { mediaType, blobs: [...blobs.values()], platforms: configs.map(({ platform }) => platform) };
   return { digest, content, documents };
-}
-
-export function getDigest(bytes: Uint8Array): string {
-  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import { getContentDigest } from "../../../../base/io/digest.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { hasCapability } from "../../../../model/compat/capabilities.ts";
@@ -16,7 +17,7 @@ import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { convertPlatform } from "./convert.ts";
 import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
-import { assembleImage, getDigest } from "./manifest.ts";
+import { assembleImage } from "./manifest.ts";
 import { type ImagePush, parsePush, parseStack } from "./request.ts";
 
 /**
@@ -92,7 +93,7 @@ interface StagedImage {
  * uploaded again with different compression.
  */
 function findPushedImage(view: View, { configs }: ImagePush): StagedImage | undefined {
-  const configDigests = configs.map(({ bytes }) => getDigest(bytes)).join();
+  const configDigests = configs.map(({ bytes }) => getContentDigest(bytes)).join();
   for (const image of view.images()) {
     const { id, mediaType, blobs, platforms, owners } = image;
     if (listConfigDigests(image).join() !== configDigests || owners.every(({ source }) => source !== undefined))

@@ -1,4 +1,5 @@
 import { badRequest } from "../../../../base/error.ts";
+import { asString, getField } from "../../../../base/json.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import type { MissingLayersRequest, PushImageRequest } from "../../../../model/image/api.ts";
 import { type ImagePlatform, isDigest } from "../../../../model/image/image.ts";
@@ -8,7 +9,6 @@ import { isImageReference } from "../../../../model/parse/image-reference.ts";
 import { boundedString, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
 import type { Call } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
-import { asString, getField } from "../../../api/json.ts";
 import { coversStack, getDefaultStack } from "../../../authz/rbac/images.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
 

@@ -4,6 +4,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import { asId, type NodeId, type TaskId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { asArray, asObject, asString } from "../../../../base/json.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { hasCapability } from "../../../../model/compat/capabilities.ts";
@@ -21,7 +22,6 @@ import {
 } from "../../../../model/registry/cache.ts";
 import { describeImage, type ManifestDocument } from "../../../../model/registry/manifest.ts";
 import { parseRegistryReference } from "../../../../model/registry/reference.ts";
-import { asArray, asObject, asString } from "../../../api/json.ts";
 import { findUsableCopy, getNodePlatform, listClusterPlatforms, planDownload, type RequiredImage } from "../cache.ts";
 
 export interface CachePort {

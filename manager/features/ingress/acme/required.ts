@@ -1,9 +1,8 @@
 import type { Change, View } from "../../../../model/cluster/view.ts";
 import { getQuotaOwner } from "../../../../model/http/quota.ts";
 import { listRequiredCertificates, type RequiredCertificate } from "../../../../model/http/required-certificates.ts";
-import type { HttpRoute } from "../../../../model/http/route.ts";
-import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { getRoutes } from "../../../store/routes.ts";
 
 export interface OwnedCertificate extends RequiredCertificate {
   /** See `getQuotaOwner`. */
@@ -30,8 +29,4 @@ export function affectsCertificates(change: Change, before: unknown): boolean {
   // The cast is safe because both rows are from the service table.
   const [previous, current] = [getRoutes(before as Service | undefined), getRoutes(change.row)];
   return previous !== current && JSON.stringify(previous) !== JSON.stringify(current);
-}
-
-function getRoutes(service: Service | undefined): readonly HttpRoute[] {
-  return service === undefined || service.removedAt !== undefined ? [] : getServiceSettings(service.spec).routes;
 }

@@ -1,7 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
-import { getHostname } from "../../../../model/node/description.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
 import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
 import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
@@ -27,7 +26,7 @@ export async function startMove(manager: ManagerBackend, { params, query, signal
   const source = locateSlotData(view, service, slot ?? listSlots(view, service)[0] ?? 1);
   for (const id of source === undefined ? [nodeId] : [source, nodeId]) {
     if (!getChannelQuery(moveOperationChannel).isUnsupportedBy(manager.queryClientOf(id))) continue;
-    const reason = `node ${getName(manager, id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
+    const reason = `node ${getNodeName(manager.view(), id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
     throw new SkeinError("PRECONDITION", { reason });
   }
   const { warnings } = await manager.submit(
@@ -46,8 +45,8 @@ async function getMove(manager: ManagerBackend, { params, signal }: Call): Promi
     ID: move.returnOf?.id ?? move.id,
     Slot: move.slot,
     Volumes: move.volumes,
-    From: getName(manager, from),
-    To: to && getName(manager, to),
+    From: getNodeName(manager.view(), from),
+    To: to && getNodeName(manager.view(), to),
     State: returnOf !== undefined ? "returning" : isMoveStarting(move) ? "starting" : move.state,
     StartedAt: formatRfc3339(move.startedAt),
     StoppedAt: formatOptionalRfc3339(move.stoppedAt),
@@ -84,9 +83,4 @@ async function requestProgress(
     PassDone: passDoneBytes,
     ...(deltaMs > 0 && { ExpectedCopyMs: deltaMs }),
   };
-}
-
-function getName(manager: ManagerBackend, id: NodeId): string {
-  const node = manager.view().node(id);
-  return (node && getHostname(node)) || id;
 }

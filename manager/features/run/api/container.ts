@@ -1,9 +1,9 @@
 import type { Duplex } from "node:stream";
 import type { TerminalSize } from "../../../../base/docker/run-protocol.ts";
+import { asString, getField } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
 import { readBody } from "../../../api/call.ts";
 import type { Engine } from "../../../api/engine/engine.ts";
-import { asString, getField } from "../../../api/json.ts";
 
 /** After a container exits, the engine copies its remaining output for this long, and silently discards the rest. */
 const engineFlushMs = 2_000;

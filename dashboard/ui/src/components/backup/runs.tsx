@@ -1,5 +1,6 @@
 import { CircleCheck, CircleX, LoaderCircle } from "lucide-react";
 import type { ReactNode } from "react";
+import { formatSeconds } from "../../../../../base/duration.ts";
 import type { RunKind, RunState, RunSummary } from "../../../../../model/backup/api.ts";
 import { useService } from "../../data/lookup.ts";
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
@@ -8,7 +9,7 @@ import { Action } from "../action.tsx";
 import { Badge, type Tone } from "../common.tsx";
 import { formatBytes } from "../format.ts";
 import { Table } from "../table.tsx";
-import { Banner, formatCommand, formatSeconds, ServiceLinks, Timestamp, useIsRecent } from "../volume/shared.tsx";
+import { Banner, formatCommand, ServiceLinks, Timestamp, useIsRecent } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
 const runKindLabels: Readonly<Record<RunKind, string>> = {

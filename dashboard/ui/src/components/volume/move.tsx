@@ -1,5 +1,6 @@
 import { ArrowRightLeft, CircleCheck, CircleX, LoaderCircle } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { formatSeconds } from "../../../../../base/duration.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { ServiceMove, VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { getSortedNodes } from "../../data/derive.ts";
@@ -8,7 +9,7 @@ import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { formatBytes } from "../format.ts";
 import { NumberField, SelectField } from "../ui/form.tsx";
-import { Banner, formatCommand, formatSeconds, useIsRecent } from "./shared.tsx";
+import { Banner, formatCommand, useIsRecent } from "./shared.tsx";
 import { isOutdatedCopy } from "./volumes.ts";
 
 function getMovePath({ id }: LiveService): string {

@@ -28,10 +28,6 @@ export function Timestamp({ at }: { readonly at: string }): ReactNode {
   );
 }
 
-export function formatSeconds(ms: number): string {
-  return `${(ms / 1_000).toFixed(1)} s`;
-}
-
 /** Links to services by name. A service that was removed is shown as text. */
 export function ServiceLinks({ names }: { readonly names: readonly string[] }): ReactNode {
   if (names.length === 0) return <span className="soft">unused</span>;

@@ -2,19 +2,11 @@ import type { SecureContext } from "node:tls";
 import type { Clock } from "../../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../../base/error.ts";
 import { createTrustContext } from "../../../../../base/io/outbound-request.ts";
+import { asArray, asString } from "../../../../../base/json.ts";
 import type { Problem } from "../diagnosis.ts";
 import type { RenewalInfo } from "../renewal.ts";
 import { type Authorization, type Order, parseAuthorization, parseOrder, parseProblem } from "./acme-resources.ts";
-import {
-  asList,
-  asObject,
-  asString,
-  getRetryAfterMs,
-  type HttpResponse,
-  type JsonObject,
-  parseObject,
-  send,
-} from "./http.ts";
+import { asObject, getRetryAfterMs, type HttpResponse, type JsonObject, parseObject, send } from "./http.ts";
 import { getJwk, signWithHmac, signWithKey } from "./jws.ts";
 
 export interface AcmeClientOptions {
@@ -112,7 +104,7 @@ export class AcmeClient {
     try {
       for (let count = 0; page !== "" && count < maxOrderPages; count += 1) {
         const response = await this.#post(page, undefined);
-        urls.push(...asList(parseObject(response)["orders"]).map(asString));
+        urls.push(...asArray(parseObject(response)["orders"]).map(asString));
         page = /<([^>]+)>\s*;\s*rel="?next/.exec(String(response.headers["link"]))?.[1] ?? "";
       }
       for (const url of urls.slice(-maxSearchedOrders).reverse()) {
@@ -191,7 +183,7 @@ export class AcmeClient {
       },
     );
     const [kid, account] = [requireLocation(response), parseObject(response)];
-    if (response.status !== 201 && asList(account["contact"]).join() !== contact.join())
+    if (response.status !== 201 && asArray(account["contact"]).join() !== contact.join())
       await this.#postWithIdentity({ kid }, kid, { contact });
     return { url: kid, ordersUrl: asString(account["orders"]) };
   }

@@ -1,5 +1,6 @@
+import { asArray, asString } from "../../../../../base/json.ts";
 import type { Problem } from "../diagnosis.ts";
-import { asList, asObject, asString, type JsonObject, sanitize } from "./http.ts";
+import { asObject, type JsonObject, sanitize } from "./http.ts";
 
 /* The objects of RFC 8555, section 7.1, reduced to the fields that Skein uses. A missing string is empty. */
 
@@ -32,8 +33,8 @@ export function parseOrder(url: string, body: JsonObject, retryAfterMs: number |
   return {
     url,
     status: asString(body["status"]),
-    hosts: asList(body["identifiers"]).map((identifier) => asString(asObject(identifier)["value"])),
-    authorizations: asList(body["authorizations"]).map(asString),
+    hosts: asArray(body["identifiers"]).map((identifier) => asString(asObject(identifier)["value"])),
+    authorizations: asArray(body["authorizations"]).map(asString),
     finalize: asString(body["finalize"]),
     certificate: asString(body["certificate"]),
     problem: parseProblem(body["error"]),
@@ -42,14 +43,14 @@ export function parseOrder(url: string, body: JsonObject, retryAfterMs: number |
 }
 
 export function parseAuthorization(body: JsonObject, retryAfterMs: number | undefined): Authorization {
-  const challenges = asList(body["challenges"]).map((challenge) => parseChallenge(asObject(challenge)));
+  const challenges = asArray(body["challenges"]).map((challenge) => parseChallenge(asObject(challenge)));
   return { status: asString(body["status"]), challenges, retryAfterMs };
 }
 
 function parseChallenge(body: JsonObject): Challenge {
   const problem = parseProblem(body["error"]);
   // Let's Encrypt adds this field, which is not part of the RFC.
-  const address = asString(asObject(asList(body["validationRecord"]).at(-1))["addressUsed"]);
+  const address = asString(asObject(asArray(body["validationRecord"]).at(-1))["addressUsed"]);
   return {
     type: asString(body["type"]),
     url: asString(body["url"]),
@@ -63,6 +64,6 @@ export function parseProblem(value: unknown): Problem | undefined {
   const { type, detail, subproblems } = asObject(value);
   if (typeof type !== "string") return undefined;
   const name = type.replace("urn:ietf:params:acme:error:", "");
-  const subproblem = name === "compound" ? parseProblem(asList(subproblems)[0]) : undefined;
+  const subproblem = name === "compound" ? parseProblem(asArray(subproblems)[0]) : undefined;
   return subproblem ?? { type: sanitize(name), detail: sanitize(asString(detail)) };
 }

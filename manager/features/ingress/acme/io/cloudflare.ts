@@ -1,7 +1,8 @@
 import { createTrustContext } from "../../../../../base/io/outbound-request.ts";
+import { asArray, asString } from "../../../../../base/json.ts";
 import { listZoneCandidates } from "../state.ts";
 import { type DnsProvider, delegationHint, recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
-import { asList, asObject, asString, type JsonObject, parseObject, sanitize, send } from "./http.ts";
+import { asObject, type JsonObject, parseObject, sanitize, send } from "./http.ts";
 
 const permissionsHint = "the API token needs the permissions Zone:Read and DNS:Edit for the zone";
 
@@ -48,8 +49,8 @@ export class CloudflareProvider implements DnsProvider {
     const request = { headers, body: body === undefined ? "" : JSON.stringify(body), trust: this.#trust, signal };
     const response = await send(method, `${this.#apiUrl}${path}`, request);
     const { success, result, errors } = parseObject(response);
-    if (success === true) return asList(result).map(asObject);
-    const messages = asList(errors).map((error) => asString(asObject(error)["message"]));
+    if (success === true) return asArray(result).map(asObject);
+    const messages = asArray(errors).map((error) => asString(asObject(error)["message"]));
     const detail = sanitize(messages.join("; ").replaceAll(this.#token, "***"));
     const fix = [400, 401, 403].includes(response.status) ? `: ${permissionsHint}` : "";
     throw new Error(`Cloudflare returned HTTP status ${response.status} (${detail})${fix}`);

@@ -42,14 +42,6 @@ export function asObject(value: unknown): JsonObject {
   return typeof value === "object" && value !== null ? (value as JsonObject) : {};
 }
 
-export function asList(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
-export function asString(value: unknown): string {
-  return typeof value === "string" ? value : "";
-}
-
 /** Shortens text from a remote server and removes control characters, because the text is stored and shown to users. */
 export function sanitize(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}]+/gu, " ").slice(0, 400);
