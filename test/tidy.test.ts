@@ -85,6 +85,7 @@ test("the orchestrator's code names no optional feature, except in the listed fi
     ({ file, text }) => core.test(file) && !isTest(file) && featureNames.test(withoutComments(text)),
   );
   expect(found.map(({ file }) => file).sort()).toEqual([
+    "manager/api/overview/update-problem.ts", // One warning covers a rollback and the skipped image of a followed tag.
     "manager/control/service/held-update.ts", // Edits of backup labels also apply to the serving spec.
     "manager/control/service/revision.ts", // A rollback keeps the autoscaler's replica count.
     "manager/control/service/service.ts", // So does an update.

@@ -9,9 +9,10 @@ import type { SharedPart } from "./shared-part.ts";
 
 /** The items that a feature adds to each node's assignments. */
 export interface FeatureAssignments {
-  /** Returns the tasks without a row that the feature runs on the node. The node gets their images, secrets and configs. */
-  readonly listTasks?: (view: IndexedView, node: Node) => readonly Task[];
-  readonly buildItems?: (view: IndexedView, node: Node, context: ItemContext) => readonly AssignmentItem[];
+  /** Returns the work that the node runs for the feature. */
+  readonly listJobs?: (view: IndexedView, node: Node, buildTaskItem: (task: Task) => TaskItem) => readonly NodeJob[];
+  /** Returns any other items. `tasks` are the node's unfinished tasks, including the tasks of jobs. */
+  readonly buildItems?: (view: IndexedView, node: Node, tasks: readonly Task[]) => readonly AssignmentItem[];
   /** Returns the nodes whose items may have changed. Called for every Raft entry, so it must be fast. */
   readonly findAffectedNodes?: (view: IndexedView, changes: readonly RowChange[]) => Iterable<NodeId>;
   /** Builds the items that all ingress nodes share. */
@@ -25,11 +26,10 @@ export interface ProxyAssignments {
   update(view: IndexedView, changes: readonly RowChange[], changedServices: Iterable<ServiceId>): boolean;
 }
 
-export interface ItemContext {
-  /** The tasks that have not finished, including the results of `listTasks`. */
-  readonly tasks: readonly Task[];
-  readonly buildTaskItem: (task: Task) => TaskItem;
-  readonly guard: FaultGuard;
+export interface NodeJob {
+  readonly item: AssignmentItem;
+  /** A task without a row that the job runs. The node also gets its image, secrets and configs. */
+  readonly task?: Task;
 }
 
 export type RowChange = Change extends infer One

@@ -68,10 +68,10 @@ export function buildNodeItems(
 ): readonly AssignmentItem[] {
   const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
-  const featureTasks = features.flatMap(({ listTasks }) => guard.make(node, () => listTasks?.(view, node)) ?? []);
   const buildItem = (task: Task): TaskItem =>
     withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)));
-  const context = { tasks: [...activeTasks, ...featureTasks], buildTaskItem: buildItem, guard };
+  const jobs = features.flatMap(({ listJobs }) => guard.make(node, () => listJobs?.(view, node, buildItem)) ?? []);
+  const tasksToRun = [...activeTasks, ...jobs.flatMap(({ task }) => task ?? [])];
   return [
     buildSelfItem(view, node, guard),
     ...tasks.map((task) => {
@@ -83,8 +83,9 @@ export function buildNodeItems(
       return { ...item, ports, ...(optionalPorts.length > 0 && { optionalPorts }) };
     }),
     ...buildHostPortItems(view, activeTasks, guard),
-    ...buildSecretAndConfigItems(view, context.tasks, { memory, guard }),
-    ...features.flatMap(({ buildItems }) => buildItems?.(view, node, context) ?? []),
+    ...buildSecretAndConfigItems(view, tasksToRun, { memory, guard }),
+    ...features.flatMap(({ buildItems }) => buildItems?.(view, node, tasksToRun) ?? []),
+    ...jobs.map(({ item }) => item),
   ];
 }
 

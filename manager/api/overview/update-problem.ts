@@ -1,7 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
+import { isRolledBackImageSkipped } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isRolledBackImageSkipped } from "../../features/follow/problems.ts";
 
 /**
  * Reports a rolling update or a rollback that is paused because a task failed. Do not call this for an update that is

@@ -4,7 +4,8 @@ import type { LastBackup, RepositoryExpectation } from "../../../model/backup/jo
 import { type BackupRun, type BackupSchedule, getScheduleId, type RunSubject } from "../../../model/backup/run.ts";
 import { clusterRepositoryPath, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getStorageFromRuns, listGoodRuns, listRepositoriesFromRuns } from "./compat/run-history.ts";
+import { getStorageFromRuns, listRepositoriesFromRuns } from "./compat/run-history.ts";
+import { listGoodRuns } from "./control/runs.ts";
 
 /* What the cluster state records about the content of a backup target. */
 

@@ -1,10 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
-import { getFollowInterval } from "../../../model/service/follow.ts";
+import { getFollowInterval, isRolledBackImageSkipped } from "../../../model/service/follow.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Notice } from "../feature.ts";
@@ -42,15 +41,6 @@ export function findFollowProblems(service: Service): readonly Problem[] {
       command: `skein service history ${name}`,
     },
   ];
-}
-
-/**
- * Whether the followed tag still points to an image that was automatically rolled back. If so, the rollback warning
- * also mentions that the image is being skipped, so that one failure causes only one alert.
- */
-export function isRolledBackImageSkipped(service: Service): boolean {
-  const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
-  return digest !== undefined && getAutomaticRollback(service)?.image.endsWith(`@${digest}`) === true;
 }
 
 /** A webhook that was unreachable for longer than this does not receive the notice. */

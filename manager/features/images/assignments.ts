@@ -11,7 +11,7 @@ import type { FeatureAssignments, RowChange } from "../../assign/feature-assignm
 import type { IndexedView } from "../../store/reads.ts";
 
 export const assignments: FeatureAssignments = {
-  buildItems: (view, node, { tasks }) => buildImageItems(view, node, tasks),
+  buildItems: buildImageItems,
   findAffectedNodes,
 };
 

@@ -1,6 +1,6 @@
 import type { StorageByNode } from "../../../../model/backup/directory.ts";
-import type { BackupRun } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { listGoodRuns } from "../control/runs.ts";
 
 /* Older versions recorded the content of a backup target only in the run history. */
 
@@ -13,11 +13,4 @@ export function getStorageFromRuns(view: View, target: string): StorageByNode {
   return Object.fromEntries(
     [...runsByNode].map(([id, runs]) => [id, { repositories: [...new Set(runs.map(({ repository }) => repository))] }]),
   );
-}
-
-/** Oldest first. */
-export function listGoodRuns(view: View, target: string): readonly BackupRun[] {
-  return [...view.backupRuns()]
-    .filter((run) => run.target === target && run.kind === "backup" && run.state === "complete")
-    .sort((left, right) => left.number - right.number);
 }

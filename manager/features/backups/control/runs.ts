@@ -11,6 +11,7 @@ import {
   type SlotStatus,
 } from "../../../../model/backup/run.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
+import type { View } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { releaseSlots } from "../../../operations/slot-hold.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -177,4 +178,11 @@ export function dropUnfinishedRuns(draft: Draft, now: Instant): void {
     recordDelay(draft, run, undefined);
     draft.drop("backupRun", run.id);
   }
+}
+
+/** Oldest first. */
+export function listGoodRuns(view: View, target: string): readonly BackupRun[] {
+  return [...view.backupRuns()]
+    .filter((run) => run.target === target && run.kind === "backup" && run.state === "complete")
+    .sort((left, right) => left.number - right.number);
 }
