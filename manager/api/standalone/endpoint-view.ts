@@ -24,12 +24,15 @@ function withRequestedSettings(endpoint: Document, isRunning: boolean): Document
   const request = parseLabel(getField(endpoint["DriverOpts"], requestOption));
   if (request === undefined) return endpoint;
   const aliases = asArray(request["Aliases"]);
-  const withAliases = (field: string): Document =>
-    aliases.length > 0 && field in endpoint ? { [field]: [...new Set([...aliases, ...asArray(endpoint[field])])] } : {};
+  const withAliases = (field: string, index: number): Document =>
+    aliases.length > 0 && field in endpoint
+      ? { [field]: [...new Set(asArray(endpoint[field]).toSpliced(index, 0, ...aliases))] }
+      : {};
   return {
     ...endpoint,
-    ...withAliases("Aliases"),
-    ...(isRunning && withAliases("DNSNames")),
+    ...withAliases("Aliases", 0),
+    // The engine lists the container's name first, because that name is used for PTR records.
+    ...(isRunning && withAliases("DNSNames", 1)),
     // Show the address only if the user requested it as a static address. A stopped container may lose an automatically
     // allocated address.
     ...(!isRunning && { IPAMConfig: { IPv4Address: request["Address"], IPv6Address: request["IPv6Address"] } }),
