@@ -137,10 +137,21 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   },
   {
     subject: "`NetworkMode` of a task's container",
-    swarm: "`default`",
+    swarm: "`default`, or `bridge` on newer engines",
     skein: "its first network",
     reason: "That network becomes `eth0`.",
-    matches: ({ path, swarm }) => /^task-container .*: HostConfig\.NetworkMode$/.test(path) && swarm === "default",
+    matches: ({ path, swarm }) =>
+      /^task-container .*: HostConfig\.NetworkMode$/.test(path) && (swarm === "default" || swarm === "bridge"),
+  },
+  {
+    subject: "`max-size` and `max-file` in the `LogConfig` of a task's container",
+    swarm: "absent",
+    skein: "`10m` and `3`",
+    reason: "Task logs are rotated by default.",
+    matches: anyOf(
+      values(/^task-container .*: HostConfig\.LogConfig\.Config\.max-size$/, "10m", undefined),
+      values(/^task-container .*: HostConfig\.LogConfig\.Config\.max-file$/, "3", undefined),
+    ),
   },
   {
     subject: "`Gateway` of a container on an overlay",
