@@ -1,0 +1,43 @@
+import { copyFileSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { attempt, type Output } from "./tools/command.ts";
+
+/**
+ * Runs `deploy/run package cli` in a fresh clone. As on macOS, `npm ci` installs no Node.js package. The `node` on the
+ * PATH prints its arguments.
+ */
+async function runWithoutBundledNode(system: string, nodeVersion: string): Promise<Output> {
+  const root = realpathSync(mkdtempSync(`${tmpdir()}/skein-run-`));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const scripts = {
+    "bin/uname": `echo ${system}`,
+    "bin/npm": "mkdir node_modules",
+    "bin/node": `if [ "$1" = --version ]; then echo ${nodeVersion}; else echo "node $*"; fi`,
+    "package-lock.json": "",
+    "deploy/run": "",
+  };
+  for (const [path, script] of Object.entries(scripts)) {
+    mkdirSync(dirname(`${root}/${path}`), { recursive: true });
+    writeFileSync(`${root}/${path}`, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
+  copyFileSync(`${import.meta.dirname}/run`, `${root}/deploy/run`);
+  const output = await attempt(["env", `PATH=${root}/bin:/usr/bin:/bin`, "sh", `${root}/deploy/run`, "package", "cli"]);
+  return { ...output, stdout: output.stdout.replace(`${root}/`, "") };
+}
+
+test.each(["v24.1.0", "v30.0.0"])("uses Node.js %s from the PATH on macOS", async (version) => {
+  const output = await runWithoutBundledNode("Darwin", version);
+  expect(output).toMatchObject({ code: 0, stdout: "node deploy/package/main.ts cli\n" });
+});
+
+test("rejects a Node.js older than 24 on macOS", async () => {
+  const stderr = expect.stringContaining("on Darwin, this command needs Node.js 24 or newer on the PATH");
+  expect(await runWithoutBundledNode("Darwin", "v22.9.0")).toMatchObject({ code: 1, stdout: "", stderr });
+});
+
+test("does not use the Node.js from the PATH on Linux", async () => {
+  const stderr = expect.stringContaining("there is no Node 24 package for this machine");
+  expect(await runWithoutBundledNode("Linux", "v24.1.0")).toMatchObject({ code: 1, stdout: "", stderr });
+});
