@@ -19,6 +19,57 @@ export interface StartingService {
   readonly service: Service;
   /** The service's tasks, except for those on nodes that are down. */
   readonly tasks: readonly Task[];
+  /** The result of `listCompletedTasks`. */
+  readonly completed: readonly Task[];
+}
+
+/** How long a task must keep running. A task in a crash loop also runs for a moment, and so does a last attempt. */
+const settleMs = 5_000;
+/** A task that has failed after a longer time does not indicate a crash loop. */
+const crashLoopMs = 60_000;
+
+/**
+ * Lists the last exited task of each slot, if it has exited with code 0. Such a slot counts as started: a one-off task
+ * must not run again, and a worker that exits after each batch never keeps running. `oldIds` are the tasks that had
+ * exited before this command. They may be older than the switch, so they count only until the next task is started.
+ */
+export function listCompletedTasks(
+  { record, service: { Spec }, tasks }: Omit<StartingService, "completed">,
+  oldIds: ReadonlySet<string>,
+): readonly Task[] {
+  const { Condition = "any" } = Spec.TaskTemplate.RestartPolicy ?? {};
+  const applied = getAppliedStep(Spec, record.spec);
+  const hasNextStep = applied !== undefined && !isScaledByUser(Spec, applied) && applied.replicas < getReplicas(record);
+  // With the condition "any", even exit code 0 uses up a restart attempt.
+  if (Spec.Labels?.[switchLabel] === "stopped" || hasNextStep || (Condition === "any" && hasRestartLimit(Spec)))
+    return [];
+  const hasNextTask = (exited: Task): boolean =>
+    tasks.some((task) => getSlot(task) === getSlot(exited) && task.DesiredState === "running" && !hasExited(task));
+  return listLastExitedTasks(tasks).filter(
+    (task) => task.Status.State === "complete" && !(oldIds.has(task.ID) && hasNextTask(task)),
+  );
+}
+
+/**
+ * Describes why a started service may still be in a crash loop, or returns undefined if it is stable. A task must
+ * outlive the task that has failed before it. The lifetime is an upper bound, because it includes the restart delay.
+ */
+export function describeInstability(
+  starting: StartingService,
+  getUptimeMs: (task: Task) => number,
+): string | undefined {
+  const { tasks, completed } = starting;
+  const lifetimes = new Map(
+    listLastExitedTasks(tasks)
+      .filter(({ Status }) => Status.State === "failed")
+      .map((task) => [getSlot(task), Date.parse(task.Status.Timestamp) - Date.parse(task.CreatedAt)] as const)
+      .filter(([, lifetimeMs]) => lifetimeMs < crashLoopMs),
+  );
+  const stable = tasks.filter(
+    (task) => isRunning(task) && getUptimeMs(task) >= settleMs + (lifetimes.get(getSlot(task)) ?? 0),
+  );
+  if (countSlots([...stable, ...completed]) >= countExpectedTasks(starting)) return undefined;
+  return `checking that the tasks keep running${lifetimes.size === 0 ? "" : " (a task has failed)"}`;
 }
 
 /**
@@ -60,17 +111,19 @@ export function isBeingScheduled({ tasks }: StartingService): boolean {
 
 /** Whether a slot is empty, and the restart policy may be the reason. */
 export function hasExhaustedSlot(starting: StartingService): boolean {
-  const { service, tasks } = starting;
+  const { service, tasks, completed } = starting;
   if (!hasRestartLimit(service.Spec) || service.Spec.Labels?.[switchLabel] === "stopped") return false;
   const wanted = Math.min(countExpectedTasks(starting), service.Spec.Mode.Replicated?.Replicas ?? Infinity);
-  const filledSlots = countSlots(tasks.filter(({ DesiredState }) => ["ready", "running"].includes(DesiredState)));
+  const wantedTasks = tasks.filter(({ DesiredState }) => ["ready", "running"].includes(DesiredState));
+  const filledSlots = countSlots([...wantedTasks, ...completed]);
   return filledSlots < wanted && countSlots(tasks) > filledSlots;
 }
 
 /** Describes why the service has not started yet, or returns undefined if it has. */
 export function describeProgress(starting: StartingService): string | undefined {
-  const { record, service, tasks } = starting;
-  const [started, expected] = [countSlots(tasks.filter(isRunning)), countExpectedTasks(starting)];
+  const { record, service, tasks, completed } = starting;
+  const startedTasks = [...tasks.filter(isRunning), ...completed];
+  const [started, expected] = [countSlots(startedTasks), countExpectedTasks(starting)];
   if (started < expected) {
     const error = tasks.toSorted((a, b) => a.CreatedAt.localeCompare(b.CreatedAt)).findLast(({ Status }) => Status.Err)
       ?.Status.Err;
@@ -83,9 +136,7 @@ export function describeProgress(starting: StartingService): string | undefined 
     applied !== undefined &&
     !isScaledByUser(service.Spec, applied) &&
     applied.constraints.every((constraint) => service.Spec.TaskTemplate.Placement?.Constraints?.includes(constraint));
-  const isMissing = Object.values(record.slots).some(
-    (id) => !tasks.some((task) => isRunning(task) && task.NodeID === id),
-  );
+  const isMissing = Object.values(record.slots).some((id) => !startedTasks.some(({ NodeID }) => NodeID === id));
   return expected > 0 && isUnchanged && isTiedToData(record) && isMissing
     ? "one of the nodes that store the service's data has no running task"
     : undefined;
@@ -113,5 +164,18 @@ export function isUnschedulable(task: Task): boolean {
 }
 
 export function countSlots(tasks: readonly Task[]): number {
-  return new Set(tasks.map(({ Slot, NodeID }) => Slot || NodeID)).size;
+  return new Set(tasks.map(getSlot)).size;
+}
+
+function getSlot({ Slot, NodeID }: Task): number | string | undefined {
+  return Slot || NodeID;
+}
+
+export function hasExited({ Status }: Task): boolean {
+  return ["complete", "failed", "rejected", "shutdown", "orphaned"].includes(Status.State);
+}
+
+function listLastExitedTasks(tasks: readonly Task[]): readonly Task[] {
+  const exited = tasks.filter(hasExited).toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  return [...new Map(exited.map((task) => [getSlot(task), task])).values()];
 }

@@ -207,25 +207,69 @@ describe.each(["start", "back"] as const)("takeover %s", (command) => {
   });
 });
 
-it.each(["start", "back"] as const)(
-  "takeover %s fails while a service crashes after a few seconds",
-  async (command) => {
-    const world = new FakeTakeover();
+describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (command) => {
+  /** Deploys `web` and `app`. After the switch, each task of `app` exits. Returns the IDs of those tasks. */
+  async function deployExitingApp(world: FakeTakeover, app: ServiceSpec, State: string, afterMs: number) {
     world.deploy(createSpec("web", 1), ["m1"]);
+    world.deploy(app, ["m1"]);
     if (command === "back") await world.run("start");
     const startedAt = new Map<string, number>();
     world.onTick = () => {
-      for (const task of world.clusters[targets[command]].tasks.filter(({ Status }) => Status.State === "running")) {
+      for (const task of world.clusters[targets[command]].tasks) {
+        if (task.Spec.Name !== "app" || task.Status.State !== "running") continue;
         const since = startedAt.get(task.ID) ?? world.now;
         startedAt.set(task.ID, since);
-        if (world.now - since >= 3_000) task.Status = { State: "failed", Err: "exit 1" };
+        const Timestamp = new Date(Date.parse(task.CreatedAt) + afterMs).toISOString();
+        if (world.now - since >= afterMs) task.Status = { State, Timestamp };
       }
     };
-    expect(await world.run(command)).toMatch(/timed out waiting for the services to start.*web(.*\n)+failed$/);
+    return startedAt;
+  }
+
+  it("fails while a service crashes after three seconds", async () => {
+    const world = new FakeTakeover();
+    await deployExitingApp(world, createSpec("app", 1), "failed", 3_000);
+    expect(await world.run(command)).toMatch(/timed out waiting for the services to start.*app(.*\n)+failed$/);
     world.onTick = () => undefined;
-    await expectSuccess(world, command, ["web m1"]);
-  },
-);
+    await expectSuccess(world, command, ["app m1", "web m1"]);
+  });
+
+  it("fails if a service has crashed after eight seconds, while another service was starting", async () => {
+    const world = new FakeTakeover();
+    const appTasks = await deployExitingApp(world, createSpec("app", 1), "failed", 8_000);
+    world.findFailure = ({ Name }) => (Name === "web" && appTasks.size < 2 ? "exit 1" : undefined);
+    expect(await world.run(command)).toMatch(/timed out waiting for the services to start.*app(.*\n)+failed$/);
+    expect(await world.run(command)).toMatch(/timed out waiting for the services to start.*app(.*\n)+failed$/);
+  });
+
+  it("succeeds with a warning if a service keeps exiting with code 0", async () => {
+    const world = new FakeTakeover();
+    await deployExitingApp(world, createSpec("app", 1), "complete", 2_000);
+    expect(await world.run(command)).toMatch(/service app has exited with code 0(.*\n)+.*are running in \w+\.$/);
+  });
+
+  it("does not rerun a task that has completed", async () => {
+    const world = new FakeTakeover();
+    const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure" } }, "data");
+    const appTasks = await deployExitingApp(world, app, "complete", 2_000);
+    expect(await expectSuccess(world, command, ["web m1"])).toContain("service app has exited with code 0");
+    expect(appTasks.size).toBe(1);
+  });
+});
+
+it("does not wait for a service that had no running task in Swarm", async () => {
+  const world = new FakeTakeover();
+  world.findFailure = ({ Name }) => (Name === "broken" ? "exit 1" : undefined);
+  world.deploy(createSpec("web", 1), ["m1"]);
+  world.deploy(createSpec("broken", 2));
+  world.onTick = () => {
+    const tasks = world.clusters.Skein.tasks.filter(({ Spec }) => Spec.Name === "broken");
+    for (const task of tasks) if (task.Status.State === "running") task.Status = { State: "failed" };
+    const next = tasks.find(({ Status }) => Status.State === "assigned");
+    if (next !== undefined) next.Status = { State: "running" };
+  };
+  expect(await world.run("start")).toMatch(/services are running in Skein\.$/);
+});
 
 it("takeover finish warns about each service that no longer runs", async () => {
   const { world } = createWorld();

@@ -7,12 +7,15 @@ import { getCliMessage } from "../machine/session.ts";
 import { describeLostNodes, formatRemoval } from "./nodes.ts";
 import {
   countSlots,
+  describeInstability,
   describeProgress,
   getNextScalingStep,
   getPriority,
   hasExhaustedSlot,
+  hasExited,
   isBeingScheduled,
   isUnschedulable,
+  listCompletedTasks,
   type StartingService,
 } from "./progress.ts";
 import {
@@ -39,8 +42,6 @@ import type { Takeover } from "./takeover.ts";
 
 /** How long a slot must stay empty before its service is restarted. The orchestrator fills a slot much sooner. */
 const restartDelayMs = 3_000;
-/** How long all tasks must keep running. A task in a crash loop also runs for a moment, and so does a last attempt. */
-const settleMs = 5_000;
 
 /** How long a service may delay the services with a lower priority. Swarm may never schedule a task that has no address. */
 const priorityTimeoutMs = 20_000;
@@ -51,11 +52,15 @@ export async function startServices(takeover: Takeover, orchestrator: Orchestrat
   await setAvailability(takeover, orchestrator, "active");
   const startedAt = session.now();
   const exhaustedSince = new Map<string, number>();
-  let runningSince: number | undefined;
-  let runningIds: ReadonlySet<string> = new Set();
-  const crashedNames = new Set<string>();
+  const runningSince = new Map<string, number>();
+  const cli = orchestrator === "Skein" ? "skein" : "docker";
+  let oldIds: ReadonlySet<string> | undefined;
   const findObstacle = async (): Promise<string | undefined> => {
-    const { services, nodeIds, lostNodes } = await readServices(takeover, orchestrator);
+    const readAt = session.now();
+    const { services: found, nodeIds, lostNodes } = await readServices(takeover, orchestrator);
+    const exitedIds = oldIds ?? new Set(found.flatMap(({ tasks }) => tasks.filter(hasExited)).map(({ ID }) => ID));
+    oldIds = exitedIds;
+    const services = found.map((service) => ({ ...service, completed: listCompletedTasks(service, exitedIds) }));
     const isOrdered = session.now() - startedAt < priorityTimeoutMs;
     const failures = await applyNextSteps(takeover, orchestrator, services, { nodeIds, isOrdered });
     const obstacles: string[] = [];
@@ -67,25 +72,26 @@ export async function startServices(takeover: Takeover, orchestrator: Orchestrat
         describeProgress(starting);
       if (obstacle !== undefined) obstacles.push(`${Name}: ${obstacle}`);
     }
-    const crashed = services.filter(({ tasks }) =>
-      tasks.some(({ ID, Status }) => runningIds.has(ID) && Status.State === "failed"),
-    );
-    for (const { record } of crashed) crashedNames.add(record.spec.Name);
+    if (obstacles.length > 0 || failures.size > 0) {
+      runningSince.clear();
+      return [...lostNodes, ...obstacles].join("; ") || "tasks are being scheduled";
+    }
     const runningTasks = services.flatMap(({ tasks }) => tasks.filter(isRunning));
-    const isStarted = obstacles.length === 0 && failures.size === 0;
-    const isUnchanged = runningTasks.every(({ ID }) => runningIds.has(ID));
-    runningIds = new Set(runningTasks.map(({ ID }) => ID));
-    if (!isStarted || !isUnchanged) runningSince = undefined;
-    if (!isStarted) return [...lostNodes, ...obstacles].join("; ") || "tasks are being scheduled";
-    runningSince ??= session.now();
-    if (runningTasks.length === 0 || session.now() - runningSince >= settleMs) return undefined;
-    const cause = crashedNames.size === 0 ? "" : ` (a task of ${[...crashedNames].join(", ")} has failed)`;
-    return `checking that the tasks keep running${cause}`;
+    for (const { ID } of runningTasks) if (!runningSince.has(ID)) runningSince.set(ID, session.now());
+    const unstable = services.flatMap((starting) => {
+      const obstacle = describeInstability(starting, ({ ID }) => readAt - (runningSince.get(ID) ?? readAt));
+      return obstacle === undefined ? [] : `${starting.record.spec.Name}: ${obstacle}`;
+    });
+    if (unstable.length > 0) return unstable.join("; ");
+    for (const { record } of services.filter(({ record, completed }) => record.running > 0 && completed.length > 0))
+      session.log(
+        `Warning: a task of service ${record.spec.Name} has exited with code 0. If that is unexpected, check \`${cli} service logs ${record.spec.Name}\``,
+      );
+    return undefined;
   };
   try {
     await waitWithAdvice(takeover, `the services to start in ${orchestrator}`, findObstacle);
   } catch (error) {
-    const cli = orchestrator === "Skein" ? "skein" : "docker";
     throw new CliError(
       `${getCliMessage(error)}\nRepair a service with \`${cli} service update\` on a manager; the takeover keeps your changes. ` +
         `To continue without a service, run \`${cli} service scale NAME=0\`, or remove the service.`,
@@ -107,7 +113,7 @@ async function readServices(takeover: Takeover, orchestrator: Orchestrator) {
   if (records.some((record, index) => record !== state.services[index])) await takeover.save({ services: records });
   const nodes = skeinNodes ?? swarmNodes;
   const readyNodeIds = new Set(nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID));
-  const starting = listRecords(takeover, orchestrator).flatMap((record): readonly StartingService[] => {
+  const starting = listRecords(takeover, orchestrator).flatMap((record) => {
     const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
     if (service === undefined) return [];
     const own = tasks.filter(

@@ -26,7 +26,7 @@ export interface FakeTask {
   readonly attempt: number;
   NodeID: string;
   DesiredState: string;
-  Status: { State: string; Err?: string; ContainerStatus?: object };
+  Status: { State: string; Err?: string; Timestamp?: string; ContainerStatus?: object };
 }
 
 /** Returns the error with which the task fails on the host, or undefined if it runs. */
@@ -109,7 +109,7 @@ export class FakeCluster {
     const hostname = this.#findReadyNode(task.NodeID)?.Description.Hostname;
     if (hostname === undefined) return;
     if (task.DesiredState !== "running") {
-      if (task.Status.State !== "failed") task.Status = { ...task.Status, State: "shutdown" };
+      if (!hasExited(task)) task.Status = { ...task.Status, State: "shutdown" };
     } else if (task.Status.State === "assigned") {
       const Err = run(task.Spec, hostname);
       task.Status =
@@ -135,15 +135,17 @@ export class FakeCluster {
       const node = this.#findReadyNode(last?.NodeID ?? "");
       const isPending = last?.Status.State === "pending";
       const isMisplaced = last !== undefined && !isPending && (node === undefined || !isAllowed(Spec, node));
-      const hasFailed = last?.Status.State === "failed";
+      const isExited = last !== undefined && hasExited(last);
       const [oldRules, newRules] = [last?.Spec, Spec].map(
         (spec) => `${spec?.TaskTemplate.Placement?.Constraints ?? []}`,
       );
       if (isPending && (oldRules !== newRules || !last.Status.Err)) Object.assign(last, { Spec });
-      if (last !== undefined && !isOutdated && !isMisplaced && !hasFailed) continue;
+      if (last !== undefined && !isOutdated && !isMisplaced && !isExited) continue;
       if (last !== undefined) last.DesiredState = "shutdown";
       if (node !== undefined && last?.Status.State === "running") continue;
-      const attempt = hasFailed && !isOutdated ? last.attempt + 1 : 0;
+      const isDone = last?.Status.State === "complete" && Spec.TaskTemplate.RestartPolicy?.Condition === "on-failure";
+      if (isDone && !isOutdated) continue;
+      const attempt = isExited && !isOutdated ? last.attempt + 1 : 0;
       if (attempt > (Spec.TaskTemplate.RestartPolicy?.MaxAttempts || Infinity)) continue;
       this.#count += 1;
       const CreatedAt = new Date(this.#count).toISOString();
@@ -184,6 +186,10 @@ export class FakeCluster {
   #findReadyNode(id: string): FakeNode | undefined {
     return this.nodes.find(({ ID, Status }) => ID === id && Status.State === "ready");
   }
+}
+
+function hasExited({ Status }: FakeTask): boolean {
+  return Status.State === "failed" || Status.State === "complete";
 }
 
 function isAllowed({ TaskTemplate }: ServiceSpec, { ID, Description }: FakeNode): boolean {
