@@ -25,6 +25,8 @@ beforeAll(async () => {
   const images = await buildDemoImages(() => undefined);
   await machine.start(`${enableHaproxy} && dpkg --install ${file}`);
   for (const { path } of images) await machine.sh(`docker load --quiet --input /mnt/${relative(root, path)}`);
+  // Docker Engine 28 creates the `raw` table for the first container on a bridge network, and keeps the table.
+  await machine.sh("docker run --rm busybox true");
   fresh = await engineState();
 });
 afterAll(() => machine.stop());

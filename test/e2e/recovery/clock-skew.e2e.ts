@@ -24,7 +24,7 @@ const getNodeState = (host: string) => docker(host, "info", "--format", "{{.Swar
 /** Verifies that the worker has a session with the leader. */
 async function expectWorkerSession(name: string): Promise<void> {
   await eventually("a leader", async () => (await docker("m1", "node", "ls")).includes("Leader"));
-  const options = ["--detach", "--no-resolve-image", "--name", name, "--constraint", "node.role==worker"];
+  const options = ["--detach", "--name", name, "--constraint", "node.role==worker"];
   expect(await lab.exec("m1", ["docker", "service", "create", ...options, ...sleeper])).toMatchObject({ code: 0 });
   await eventually(`a container of ${name}`, async () => (await docker("w1", "ps")).includes(`${name}.1.`));
 }
