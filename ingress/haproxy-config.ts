@@ -187,7 +187,10 @@ export function formatCertificateEntry(file: string, host: string, grpcHosts: re
 }
 
 export function renderBackends(layout: Layout, configDirectory: string): string {
-  return layout.map((backend) => renderBackend(backend, configDirectory)).join("");
+  // HAProxy looks up a file in a list of all conditions so far. Loading the files first keeps that search short.
+  const allowLists = layout.map((backend) => `acl preloaded src -f ${configDirectory}/${getAllowListFile(backend)}`);
+  const backends = layout.map((backend) => renderBackend(backend, configDirectory));
+  return renderSection("backend allow-lists from routes", allowLists) + backends.join("");
 }
 
 function renderHealthRules(mapFile: string): readonly string[] {

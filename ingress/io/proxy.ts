@@ -10,6 +10,7 @@ import type {
   TaskTraffic,
 } from "../../model/http/node-status.ts";
 import { diffAllowLists } from "../allow-list.ts";
+import { getBackendRules } from "../backend-rules.ts";
 import {
   type ConfigOptions,
   certificateListFile,
@@ -345,6 +346,7 @@ export class IngressProxy {
     // Save the counters before the reload. Ignore errors, because the HAProxy worker may have died.
     await this.getStatistics().catch(() => undefined);
     const previous = this.#appliedSnapshot;
+    const wasCurrent = await this.#isWorkerCurrent();
     // The running worker may have received only part of an update. Set an invalid PID, so that health checks fail until
     // the reload succeeds.
     if (previous !== undefined) this.#appliedSnapshot = { ...previous, workerPid: -1 };
@@ -353,13 +355,16 @@ export class IngressProxy {
     // does not read a mix of old and new files.
     await this.#process.waitUntilSettled();
     let acceptedState = this.#withoutRejectedItems(state);
-    // Skip the certificates that HAProxy has already loaded, because parsing certificates is the slowest part of a
-    // configuration check.
-    const loadedCertificates = this.#appliedSnapshot?.certificates ?? {};
-    const certificates = acceptedState.certificates.filter(
-      ({ host, pem }) => loadedCertificates[host] !== hash("sha256", pem),
+    // Check only what the running worker has not loaded, because a complete check takes as long as the reload itself.
+    // After a failed reload, there is no current worker, so the next attempt checks all routes.
+    const loadedRules = new Map(wasCurrent ? previous?.layout.map(({ routeId, rules }) => [routeId, rules]) : []);
+    const routes = acceptedState.routes.filter(
+      (route) => !isDeepStrictEqual(loadedRules.get(route.id), getBackendRules(route)),
     );
-    if ((await this.#checkConfig({ ...acceptedState, certificates })) !== undefined) {
+    const certificates = acceptedState.certificates.filter(
+      ({ host, pem }) => previous?.certificates[host] !== hash("sha256", pem),
+    );
+    if ((await this.#checkConfig({ ...acceptedState, certificates }, routes)) !== undefined) {
       await this.#process.checkVersion();
       const failure = await this.#checkConfig({ ...state, routes: [], certificates: [] });
       if (failure !== undefined) throw new Error(`failed to run HAProxy: ${failure}`);
@@ -384,8 +389,8 @@ export class IngressProxy {
     await this.#findRejectedItems(state, items.slice(items.length >> 1));
   }
 
-  #checkConfig(state: ProxyState): Promise<string | undefined> {
-    this.#files.write(this.#createSnapshot(state, createLayout(state.routes)), state.certificates);
+  #checkConfig(state: ProxyState, routes: readonly ProxyRoute[] = state.routes): Promise<string | undefined> {
+    this.#files.write(this.#createSnapshot(state, createLayout(routes)), state.certificates);
     return this.#process.checkConfig();
   }
 
