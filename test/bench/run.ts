@@ -26,7 +26,7 @@ import { volumeMoves } from "./volumes.ts";
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
  * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
  * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
- * other proxies also accept `rounds=5`.
+ * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
  */
 
 export interface Row {
@@ -43,6 +43,7 @@ const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
 const selected = words.filter((arg) => !arg.includes("="));
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
+const commits = words.filter((arg) => arg.startsWith("commit=")).map((arg) => arg.slice("commit=".length));
 const skeinBenchmarks: Benchmarks = [
   ["idle cost", idleCost],
   ["creates per second", createsPerSecond],
@@ -52,7 +53,7 @@ const skeinBenchmarks: Benchmarks = [
   ["worker loss", workerLoss],
   ["programs", countProcesses],
   ["volumes", volumeMoves(words)],
-  ["ingress: requests", requestsPerCpuSecond(rounds)],
+  ["ingress: requests", requestsPerCpuSecond(rounds, commits)],
   ["ingress: routes", manyRoutes],
 ];
 const comparisonBenchmarks: Benchmarks = [

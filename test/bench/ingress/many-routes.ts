@@ -39,6 +39,7 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
     }
     await waitForContainers("s0", 1);
     const [added, restricted, closed]: [number[], number[], number[]] = [[], [], []];
+    const changed: number[] = [];
     const memory = [measureMemory()];
     for (let index = 0; index < changes; index += 1) {
       reportProgress(`change ${index + 1} of ${changes}`);
@@ -46,6 +47,8 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
       const route = { [`${prefix}.host`]: host, [`${prefix}.port`]: "3000", [`${prefix}.tls`]: "internal" };
       added.push(await measureLabels(host, 200, route));
       memory.push(measureMemory());
+      // The probe sees only the status, so change an option that rejects its requests.
+      changed.push(await measureLabels(`r${index}.s0.test`, 429, { [`skein.http.r${index}.rate-limit`]: "1/h" }));
       closed.push(await measureLabels(host, 503, { [`${prefix}.maintenance`]: "true" }));
       restricted.push(await measureLabels(host, 403, { [`${prefix}.allow`]: "192.0.2.0/24" }));
     }
@@ -54,6 +57,7 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
       getRow("1,000 routes: a new route and certificate", added),
       getRow("1,000 routes: a new allow list", restricted),
       getRow("1,000 routes: a maintenance page (reload)", closed),
+      getRow("1,000 routes: a new rate limit (reload)", changed),
       { what: "1,000 routes: proxy memory", result: `${Math.max(...memory).toFixed(0)} MB`, details },
     ];
   } finally {
