@@ -7,7 +7,12 @@ import { createProxy, createRoute, startTask } from "./test/harness.ts";
 const body = Buffer.alloc(32 * 2 ** 20);
 const endings = {
   502: ({ socket }) => socket.destroy(),
-  413: (response) => response.writeHead(413, { connection: "close" }).end(),
+  // Closing a socket with unread data resets it, and HAProxy 2 then discards a response that it has not read yet.
+  413: async (response, client) => {
+    response.writeHead(413, { connection: "close", "content-length": 0 }).flushHeaders();
+    await once(client, "data");
+    response.end();
+  },
 };
 
 test.each([502, 413])("does not stall an HTTP/1.1 client when an unread upload gets status %i", async (status) => {
@@ -25,7 +30,7 @@ test.each([502, 413])("does not stall an HTTP/1.1 client when an unread upload g
   const [, response] = await once(uploadTask.server, "request");
   // The upload fills the buffers while the proxy serves these requests.
   for (let count = 0; count < 30; count += 1) await get("http://other.test/");
-  endings[status](response);
+  await endings[status](response, socket);
   await closed;
   // HAProxy 2 closes the connection. HAProxy 3 discards the rest of the upload, and serves the next request.
   const statuses = [...received.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, code]) => Number(code));
