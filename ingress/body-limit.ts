@@ -21,6 +21,7 @@ export function renderBodyLimitRules(maxBytes: number): readonly string[] {
     ".if version_atleast(2.5)",
     `http-request set-var(txn.max_body) int(${maxBytes}) unless ${hasLength}`,
     "filter lua.body_limit",
+    "http-after-response set-var(txn.has_response) bool(1)",
     // HAProxy responds to an error of a filter with status 400.
     'http-error status 400 content-type text/plain string "the request is too large or malformed\\n"',
     "http-after-response set-status 413 if { var(txn.is_too_large) -m found } { status 400 }",

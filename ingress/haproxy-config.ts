@@ -4,13 +4,19 @@ import { renderClientRules } from "./client-rules.ts";
 import { forwardAuthScriptFile, renderAuthFrontendLines, renderForwardAuthRules } from "./forward-auth.ts";
 import type { Backend, Layout } from "./layout.ts";
 import {
+  maxRetries,
   noResponseBackendRules,
   noResponseFrontendRules,
   noResponseScriptFile,
   noResponseSharedRules,
   responseTimeoutMs,
 } from "./no-response.ts";
-import { renderAdmissionRules, renderErrorPageRules, renderForwardingRules } from "./option-rules.ts";
+import {
+  getAddedHeaderBytes,
+  renderAdmissionRules,
+  renderErrorPageRules,
+  renderForwardingRules,
+} from "./option-rules.ts";
 import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
 import {
   ambiguousPathPattern,
@@ -58,8 +64,6 @@ const maxConnections = 30_000;
  * and the headers that the proxy always adds.
  */
 const bufferBytes = 40_960;
-/** A large body fills the buffer, so the room for the headers of route options has to be reserved. */
-const optionHeaderBytes = 16_384;
 
 const logFormat =
   'log-format "%b %Ts.%ms %[var(txn.client)] %ST/%ts/%[var(txn.has_failed)] %B %Ta %si %HM %{+E}[var(txn.url)]"';
@@ -78,7 +82,7 @@ const defaultLines: readonly string[] = [
   "timeout client-fin 30s",
   // Cancel and log a request as soon as its client has left, even if the task never responds.
   "option abortonclose",
-  "retries 10",
+  `retries ${maxRetries}`,
   "option redispatch 1",
   "retry-on conn-failure empty-response",
   // By default, HAProxy opens a new connection to the task for the first request of each client connection.
@@ -103,6 +107,9 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
   const hasPasswords = state.routes.some(({ users }) => users !== undefined);
   const routeOptions = state.routes.flatMap((route) => route.options ?? []);
   const hasForwardAuth = routeOptions.some(({ forwardAuth }) => forwardAuth !== undefined);
+  // A large body fills the buffer, so the room for the headers of route options has to be reserved. Reserve no more than
+  // necessary, because HAProxy copies a whole buffer twice for each repeatable request of every route.
+  const optionHeaderBytes = routeOptions.reduce((bytes, route) => Math.max(bytes, getAddedHeaderBytes(route)), 0);
   const scripts = [
     noResponseScriptFile,
     ...(routeOptions.some(({ maxBodyBytes }) => maxBodyBytes !== undefined) ? [bodyLimitScriptFile] : []),

@@ -9,8 +9,11 @@
  * connection. `tcp-response` rules run for each delivery, before HAProxy handles a failure. On the second delivery, they
  * wait for the response. If there is none, a Lua action responds before HAProxy can repeat the request again.
  *
+ * A GET or HEAD request therefore does not need the filter. HAProxy has no condition for filters, so a converter selects
+ * the requests that need it, and the filter's constructor declines all others.
+ *
  * A call of the filter is expensive, because HAProxy creates a dozen Lua objects for its arguments. A converter has no
- * such arguments, so a converter switches the filter off as soon as the request has a response.
+ * such arguments, so another converter switches the filter off as soon as the request has a response.
  *
  * Before version 2.8, HAProxy ends an HTTP/2 stream normally even if the task has truncated the response. The filter
  * therefore watches a body that does not arrive together with its headers, and resets the stream if the body is cut off.
@@ -19,17 +22,25 @@
  */
 
 /** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
-export const noResponseScriptFile = "no-response-4.lua";
+export const noResponseScriptFile = "no-response-5.lua";
 export const responseTimeoutMs = 3_600_000;
+export const maxRetries = 10;
 
 const mayRepeat = "{ var(txn.may_repeat) -m found }";
 const hasFailed = "{ var(txn.has_failed) -m found }";
 const isRepeated = "{ var(txn.first_slot) -m found }";
+const hasFilter = "{ var(txn.has_filter) -m found }";
+const useFilter = "http-request set-var(txn.has_filter) bool(1),lua.start_waiting";
 
 export const noResponseFrontendRules: readonly string[] = [
   "http-request set-var(txn.start) date(0,ms)",
   "http-request set-var(txn.may_repeat) bool(1) if { method GET HEAD OPTIONS DELETE } !{ req.hdr_val(content-length) gt 0 } !{ req.hdr(transfer-encoding) -m found }",
   `http-request disable-l7-retry unless ${mayRepeat}`,
+  ".if version_atleast(2.8)",
+  `${useFilter} unless ${mayRepeat} { method GET HEAD }`,
+  ".elif version_atleast(2.5)",
+  `${useFilter} unless ${mayRepeat} { method GET HEAD } { fc_http_major 1 }`,
+  ".endif",
   ".if version_before(2.8)",
   // A gRPC client detects a truncated response, because the trailers are missing.
   "http-response set-var(txn.received) res.body_len if { fc_http_major 2 } !{ status 101 204 304 } !{ res.hdr(content-type) -i -m beg application/grpc }",
@@ -40,6 +51,11 @@ export const noResponseFrontendRules: readonly string[] = [
 const deliveryRules: readonly string[] = [
   `tcp-response content lua.start_last_delivery if ${mayRepeat} ${isRepeated}`,
   `tcp-response content set-var(txn.first_slot) srv_name if ${mayRepeat}`,
+  // If refused connections have used up the retries, the first delivery is also the last.
+  ".if version_atleast(2.5)",
+  `tcp-response content set-var-fmt(txn.retries) %rc unless ${hasFilter}`,
+  `tcp-response content unset-var(txn.may_repeat) if { var(txn.retries) -m int ge ${maxRetries} }`,
+  ".endif",
   // Wait only if necessary. During the wait, HAProxy 2 passes a closed connection on to the client, which breaks both a
   // repetition and an early response to an upload.
   `tcp-response content accept if ${mayRepeat}`,
@@ -54,7 +70,7 @@ export const noResponseSharedRules: readonly string[] = [
   ...deliveryRules,
   `tcp-response content accept unless ${isRepeated}`,
   // This rule also runs for the responses of the proxy itself. It must not call Lua while the script responds.
-  `http-after-response set-var(txn.has_response) var(txn.watched_status,0),lua.finish_waiting unless ${hasFailed}`,
+  `http-after-response set-var(txn.has_response) var(txn.watched_status,0),lua.finish_waiting if ${hasFilter} !${hasFailed}`,
   ".endif",
 ];
 
@@ -121,14 +137,17 @@ end)
 if core.register_filter then
   local Filter = { id = "no response", flags = filter.FLT_CFG_FL_HTX }
   Filter.__index = Filter
-  -- The filter of each request that has no response yet. HAProxy runs the constructor and the converter in the
+  -- The filter of each request that has no response yet. HAProxy runs the constructor and the converters in the
   -- request's coroutine, which is the key.
   local waiting = setmetatable({}, { __mode = "k" })
 
+  core.register_converters("start_waiting", function()
+    waiting[coroutine.running()] = setmetatable({ http_headers = false, end_analyze = Filter.end_analyze }, Filter)
+    return true
+  end)
+
   function Filter:new()
-    local instance = setmetatable({ http_headers = false, end_analyze = Filter.end_analyze }, Filter)
-    waiting[coroutine.running()] = instance
-    return instance
+    return waiting[coroutine.running()]
   end
 
   function Filter:end_analyze(txn, channel)

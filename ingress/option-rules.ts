@@ -52,6 +52,16 @@ export function renderForwardingRules(options: RouteOptions): readonly string[] 
   ];
 }
 
+/** Returns an upper bound for the size of the headers that the options add to a message, in whole KiB. */
+export function getAddedHeaderBytes({ requestHeaders = [], responseHeaders = [], forwardAuth }: RouteOptions): number {
+  // The authentication service can return long tokens.
+  if (forwardAuth !== undefined) return 16_384;
+  // HAProxy needs 8 bytes for each header. CORS and compression add less than 1 KiB.
+  const sum = (headers: readonly Header[]): number =>
+    headers.reduce((bytes, { name, value }) => bytes + name.length + value.length + 8, 1_024);
+  return Math.ceil(Math.max(sum(requestHeaders), sum(responseHeaders)) / 1_024) * 1_024;
+}
+
 export function renderErrorPageRules(file: string): readonly string[] {
   return [
     ...[502, 503, 504].map(

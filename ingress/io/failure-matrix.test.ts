@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { WebSocketServer } from "ws";
 import { clients } from "./test/clients.ts";
 import { createCertificate, createProxy, createRoute, nextLoopbackAddress } from "./test/harness.ts";
@@ -178,3 +178,25 @@ test.each(Object.keys(clients))(
   },
   120_000,
 );
+
+test("responds and logs when a task crashes after refused connections have used up the retries", async () => {
+  const { apply, proxy, address, options } = createProxy();
+  const task = await startTask(addresses[0], "HTTP/1.1", ({ request }) => request.socket.destroy());
+  onTestFinished(task.crash);
+  const refusing = Array.from({ length: 12 }, (_, index) => ({ address: addresses[1], port: 2 + index }));
+  // HAProxy decides the order of the attempts, so put the task at every position.
+  const routes = refusing.map((_, index) =>
+    createRoute(host, refusing.toSpliced(index, 0, task), { path: `/${index}` }),
+  );
+  await apply(routes, { certificates: [certificate] });
+  const check = async ({ path }) => {
+    const client = clients["HTTP/1.1"]({ origin: `${address}:${options.httpsPort}`, host, ca: certificate.pem });
+    onTestFinished(client.close);
+    // HAProxy 2 hides a failure only on a reused connection.
+    expect(await client.send({ method: "GET", path: "/" })).toBe(404);
+    expect([502, 503], path).toContain(await client.send({ method: "GET", path }));
+  };
+  await Promise.all(routes.map(check));
+  const listUrls = async () => new Set((await proxy.getAccessLog()).map(({ url }) => url));
+  await expect.poll(listUrls).toEqual(new Set(routes.map(({ path }) => host + path)));
+});
