@@ -4,7 +4,7 @@
  */
 
 /** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
-export const bodyLimitScriptFile = "body-limit-2.lua";
+export const bodyLimitScriptFile = "body-limit-3.lua";
 
 const message = String.raw`413 Content Too Large\n`;
 
@@ -16,6 +16,7 @@ export function renderBodyLimitRules(maxBytes: number): readonly string[] {
     // waits for "100 Continue" has sent no data.
     ".if version_before(3.0)",
     `http-request use-service lua.reject_body if ${isTooLarge} !{ req.hdr(expect) -m found }`,
+    "http-request set-var(txn.discard_ms) int(3000)",
     ".endif",
     `http-request return status 413 content-type text/plain string "${message}" if ${isTooLarge}`,
     ".if version_atleast(2.5)",
@@ -77,6 +78,12 @@ if core.register_filter then
     self.remaining = self.remaining - #(message:body() or "")
     if self.remaining >= 0 then return end
     message:remove()
+    -- If the body ends before the deadline, http_end responds, and no unread data resets the connection.
+    local now = txn.f:date(0, "ms")
+    self.deadline = self.deadline or now + (txn:get_var("txn.discard_ms") or 0)
+    -- A client may stop sending. Always renew the timer, because HAProxy would loop on a timer that has expired.
+    filter.wake_time(500)
+    if now < self.deadline then return end
     -- A reply empties the buffer, so it is safe only if HAProxy has nothing left to forward, not even the headers.
     if not was_too_large or message:input() > 0 or message:eom() or txn:get_var("txn.has_response") then return end
     if txn:get_var("txn.has_failed") then return end

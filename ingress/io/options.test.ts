@@ -223,17 +223,24 @@ describe.each(protocols)("over %s", (protocol) => {
   });
 });
 
-test("responds with status 413 to a client that reads only after it has sent a large body", async () => {
-  const { apply, address, options } = createProxy();
-  await apply([createRoute("a.test", [await startTask("a")], { options: { maxBodyBytes: 1_000 } })]);
-  // Larger than the socket buffers.
-  const body = Buffer.alloc(32 * 2 ** 20);
-  const socket = connect(options.httpPort, address).on("error", () => undefined);
-  socket.write(`POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: ${body.length}\r\n\r\n`);
-  expect(await new Promise((resolve) => socket.write(body, resolve))).toBeFalsy();
-  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1\.1 413 /);
-  socket.destroy();
-});
+test.each(["sized", "chunked"])(
+  "responds with 413 to a client that reads only after sending a %s body",
+  async (kind) => {
+    const { apply, address, options } = createProxy();
+    await apply([createRoute("a.test", [await startTask("a", echo)], { options: { maxBodyBytes: 1_000 } })]);
+    // Larger than the socket buffers.
+    const body = Buffer.alloc(16 * 2 ** 20);
+    const socket = connect(options.httpPort, address).on("error", () => undefined);
+    const [head, tail] =
+      kind === "sized"
+        ? [`Content-Length: ${body.length}\r\n\r\n`, ""]
+        : [`Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n`, "\r\n0\r\n\r\n"];
+    socket.write(`POST / HTTP/1.1\r\nHost: a.test\r\n${head}`);
+    expect(await new Promise((resolve) => socket.write(Buffer.concat([body, Buffer.from(tail)]), resolve))).toBeFalsy();
+    expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1\.1 413 /);
+    socket.destroy();
+  },
+);
 
 test("keeps the error page of a route that the node rejects", async () => {
   const { apply, get } = createProxy();
