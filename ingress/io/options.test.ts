@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import { createGunzip, gunzipSync } from "node:zlib";
+import { constants, createGunzip, gunzipSync } from "node:zlib";
 import { describe, expect, test, vi } from "vitest";
 import { createProxy, createRoute, startTask } from "./test/harness.ts";
 import { echo, OptionSite, protocols } from "./test/option-site.ts";
@@ -100,7 +100,9 @@ describe.each(protocols)("over %s", (protocol) => {
     await site.deploy({ web: { keys: { compress: "true" }, tasks: [task] } });
     const { headers, stream } = await site.open("web/", { headers: gzip });
     let received = "";
-    (headers["content-encoding"] === "gzip" ? stream.pipe(createGunzip()) : stream).on("data", (data) => {
+    // The stream never ends, which gunzip would otherwise report as an error.
+    const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH });
+    (headers["content-encoding"] === "gzip" ? stream.pipe(gunzip) : stream).on("data", (data) => {
       received += data;
     });
     await vi.waitFor(() => expect(received).toBe(line), 10_000);
