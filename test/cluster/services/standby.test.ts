@@ -142,6 +142,17 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     expect((await untilStatus(() => true)).Copy).toBeDefined();
   });
 
+  test("repeats the response when a failover is retried with the same idempotency key", async () => {
+    const install = vi.spyOn(StandbyTarget.prototype, "install").mockRejectedValueOnce(new Error("not installed"));
+    const path = `/skein/v1/services/db/failover?copy=${(await untilStatus(() => true)).Copy?.ID}`;
+    const send = async (): Promise<unknown> =>
+      (await world.request("POST", path, undefined, { "idempotency-key": "0123456789abcdef" })).body;
+    expect([await send(), await send()]).toEqual([{ Kind: "failover" }, { Kind: "failover" }]);
+    await until("the failure", async () => (await world.request("GET", path)).body.Error?.includes("not installed"));
+    await until("the cleanup", async () => (await world.copies("db_data"))["w1"] === undefined);
+    install.mockRestore();
+  });
+
   test("starts the service on the standby copy", async () => {
     const result = await cli("node", "failover", "--yes", "w2");
     expect(result, result.stderr).toMatchObject({
