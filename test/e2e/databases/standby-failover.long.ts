@@ -54,6 +54,11 @@ function untilStandbys(what: string, isReached: (status: StandbyStatus) => boole
   });
 }
 
+async function untilNodeState(host: string, state: string): Promise<void> {
+  const read = () => docker("m1", "node", "inspect", "--format", "{{.Status.State}}", host);
+  await eventually(`${host} to be ${state}`, async () => (await read()) === state);
+}
+
 /** Starts the load, and waits until both standby copies contain a part of it. */
 async function startLoad(): Promise<readonly StandbyStatus[]> {
   await writer?.stop();
@@ -180,11 +185,9 @@ describe.each(fileSystems)("on %s", (type) => {
       const cutsTarget = round % 4 === 2;
       await Promise.all([disks[source]?.cutPower(), cutsTarget && disks[target]?.cutPower()]);
       if (cutsTarget) {
+        await untilNodeState(target, "down");
         await lab.start(target);
-        await untilStandbys(
-          `the return of ${target}`,
-          (status) => status.IsSourceLost && !/is down/.test(status.Error ?? ""),
-        );
+        await untilNodeState(target, "ready");
       }
       await failOver();
       await lab.start(source);
