@@ -60,6 +60,23 @@ describe.runIf(process.getuid?.() === 0)("a volume snapshot", () => {
     }
   });
 
+  test.each(Object.entries({ ...changes, "no change": "true" }))(
+    "releases only the busy files, and is exact again after %s",
+    async (_, script) => {
+      const volume = createVolume();
+      volume.change(setUp);
+      await volume.stage();
+      volume.change("echo busy >a/b/x; echo busy >top");
+      await volume.snapshot.capture(volume.paths, signal);
+      await volume.snapshot.releaseBusyFiles(volume.paths.snapshot, signal);
+      const exists = (path: string): boolean => fs.existsSync(`${volume.paths.snapshot}/${path}`);
+      expect(["a/b/x", "top", "a/x"].filter(exists)).toEqual(["a/x"]);
+      volume.change(script);
+      await volume.stage();
+      await volume.expectExactCapture();
+    },
+  );
+
   test("does not compare the whole volume during the pause", async () => {
     const volume = createVolume();
     volume.change(setUp);

@@ -25,6 +25,8 @@ export class VolumeSnapshot {
   #copiedVersions: ReadonlySet<string> = new Set();
   /** Set after a failure that may have left any part of the snapshot outdated. */
   #needsFullComparison = false;
+  /** The files that the last capture has copied. The next refresh copies them again, even if they do not change. */
+  #busyFiles: readonly string[] = [];
 
   async scan(volume: VolumeDirectory, signal: AbortSignal): Promise<Scan> {
     const settledBefore = await settleVolume(volume, signal);
@@ -58,7 +60,19 @@ export class VolumeSnapshot {
     if (!(await copyEntries(paths, changes, signal)) || wasIncomplete)
       await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles: changes.hasHoles, signal });
     this.#needsFullComparison = false;
+    this.#busyFiles = changes.hasHardLinks ? [] : changes.paths;
     return { ...listing, isSettled: changes.paths.length === 0 };
+  }
+
+  /**
+   * Deletes the copies of the busy files, so that the next pause does not have to. While a clone exists, XFS also moves
+   * each block that the task overwrites. That fragments the file, and makes every later clone slower.
+   */
+  async releaseBusyFiles(snapshot: VolumeDirectory, signal: AbortSignal): Promise<void> {
+    const files = this.#busyFiles;
+    this.#busyFiles = [];
+    // A file that cannot be deleted is harmless, because the next refresh replaces it.
+    if (files.length > 0) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
   }
 
   #forgetAllExcept(versions: ReadonlySet<string>): void {
@@ -96,10 +110,21 @@ async function copyFiles(
   if (files.length === 0) return true;
   const copy = ["cp", "--archive", "--parents", "--reflink=auto", "--remove-destination", "-t", snapshot, "--"];
   const command = enterVolume(volume, "ro", ["xargs", "--null", ...copy]);
+  const isCopied = await runOnFiles(snapshot, command, files, signal);
+  if (!isCopied) await invalidateFiles(snapshot, Readable.from(files));
+  return isCopied;
+}
+
+/** Passes the paths to the command's standard input. Returns false if the command fails. */
+async function runOnFiles(
+  snapshot: VolumeDirectory,
+  command: readonly string[],
+  files: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
   const { child, exit } = spawnInVolume(snapshot, command, { access: "rw", signal, stdio: ["pipe", "ignore", "pipe"] });
   Readable.from(encodePaths(files)).pipe(assertPresent(child.stdin, "the input of xargs"));
   const { code } = await exit;
   signal.throwIfAborted();
-  if (code !== 0) await invalidateFiles(snapshot, Readable.from(files));
   return code === 0;
 }

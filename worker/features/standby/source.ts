@@ -154,6 +154,7 @@ export class StandbySource {
     }
     this.#sentVersions.set(captureId, versions);
     for (const oldId of [...this.#sentVersions.keys()].slice(0, -2)) this.#sentVersions.delete(oldId);
+    for (const name of names) await this.#getSnapshot(name).releaseBusyFiles(getSubdirectory(storage, name), signal);
     return null;
   }
 
