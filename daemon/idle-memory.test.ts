@@ -5,12 +5,14 @@ import { createIdleMemoryCheck } from "./idle-memory.ts";
  * Runs a series of memory checks, and returns the actions taken in each check. Each word in `checks` gives the
  * process's load and its memory size in megabytes.
  */
-function actions(checks: string): string {
+function actions(checks: string, heapMb = 500): string {
   let [state, done] = ["", [] as string[]];
   const check = createIdleMemoryCheck({
     load: () => (state.startsWith("busy") ? 0.5 : 0.01),
     residentBytes: () => Number(state.slice(4)),
     setSaverMode: (isOn) => done.push(isOn ? "on" : "off"),
+    heapBytes: () => heapMb * 1024 * 1024,
+    collect: () => done.push("collect"),
     trim: () => done.push("trim"),
   });
   const results = checks.split(" ").map((next) => {
@@ -37,4 +39,10 @@ test.each([
   ["interrupts a reduction when the process is busy, and repeats it later", "idle130 busy130 idle130", "on off on"],
 ])("%s", (_, checks, expected) => {
   expect(actions(checks)).toBe(expected);
+});
+
+test("forces a garbage collection only when the heap is small and the process is still idle", () => {
+  expect(actions("idle130 idle110 idle100 idle100", 30)).toBe("on - off+collect+trim -");
+  expect(actions("idle130 idle110 busy100", 30)).toBe("on - off");
+  expect(actions("idle130 idle110 idle100", 65)).toBe("on - off+trim");
 });

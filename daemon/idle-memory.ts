@@ -6,6 +6,9 @@ export interface MemoryControl {
   /** The fraction of time that the process was busy since the previous call. */
   load(): number;
   residentBytes(): number;
+  heapBytes(): number;
+  /** Runs a garbage collection that returns all free pages to the kernel. It pauses the process. */
+  collect(): void;
   setSaverMode(isOn: boolean): void;
   /** Returns the C library's free memory to the kernel. */
   trim(): void;
@@ -24,12 +27,17 @@ const memorySaverDurationInChecks = 2;
 const minIdleChecks = 4;
 const maxIdleLoad = 0.05;
 const maxGrowthRatio = 1.05;
+/** The pause grows with the heap. It takes about 1 ms of CPU time per MB, and must stay far below the election timeout. */
+const maxForcedHeapBytes = 64 * 1024 * 1024;
 
 /**
  * Returns a periodic check that releases memory once the process is idle. V8 normally does this with its memory
  * reducer, but because of heartbeats, V8 never considers skeind idle. The check therefore enables V8's memory saver
  * mode, which makes the reducer run anyway. The mode is enabled only temporarily, because it would slow down a busy
- * leader. The check does not force a garbage collection, because that would pause the process.
+ * leader.
+ *
+ * The reducer runs again only after the old generation has grown by 10 MB, so it misses the memory of a short burst of
+ * work. The check therefore also forces a garbage collection, but only if the heap is small.
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let bytesAfterLastRelease = 0;
@@ -50,6 +58,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
     if (memorySaverChecksLeft > 0) return;
     memory.setSaverMode(false);
     if (!isIdle) return;
+    if (memory.heapBytes() <= maxForcedHeapBytes) memory.collect();
     memory.trim();
     bytesAfterLastRelease = memory.residentBytes();
   };
@@ -69,6 +78,8 @@ export function reduceMemoryWhenIdle(): void {
   const check = createIdleMemoryCheck({
     load: createLoadMeter(),
     residentBytes: () => process.memoryUsage.rss(),
+    heapBytes: () => process.memoryUsage().heapUsed,
+    collect: () => globalThis.gc?.({ type: "major", execution: "sync", flavor: "last-resort" }),
     setSaverMode: (isOn) => setFlagsFromString(isOn ? memorySaverV8Flags.on : memorySaverV8Flags.off),
     trim: trimHeap,
   });
