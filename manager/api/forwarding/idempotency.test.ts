@@ -139,6 +139,17 @@ test("retries a change with an unknown outcome only if it has an idempotency key
   expect(reply.headers["retry-after"]).toBeUndefined();
 });
 
+test("reports an unknown outcome when the leader's response to a forwarded change breaks off", async () => {
+  async function* breakOff(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from("{");
+    throw new Error("the connection was lost");
+  }
+  const forward = async () => ({ status: 201, headers: {}, body: breakOff() });
+  endpoint.node.route = () => ({ kind: "follower", forward, rows: async () => undefined });
+  const reply = await change("POST /services/create", body, {});
+  expect(reply).toMatchObject({ status: 503, value: { message: expect.stringContaining("outcome unknown") } });
+});
+
 test("sends Retry-After when the client can safely retry", async () => {
   endpoint.node.route = () => {
     throw new SkeinError("NO_LEADER", {});

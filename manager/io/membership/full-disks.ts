@@ -66,10 +66,15 @@ export class FullDiskGuard {
     const disks = this.#describeBlockingDisks();
     if (disks !== undefined) throw new SkeinError("UNAVAILABLE", { reason: `failed to store the change: ${disks}` });
     const pending = new AbortController();
+    // Every command passes through here, and a listener is cheaper than AbortSignal.any.
+    const abort = (): void => pending.abort(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort, { once: true });
     this.#pending.add(pending);
     try {
-      return await submit(AbortSignal.any([signal, pending.signal]));
+      return await submit(pending.signal);
     } finally {
+      signal.removeEventListener("abort", abort);
       this.#pending.delete(pending);
     }
   }
