@@ -6,10 +6,12 @@ import type { Api } from "./api/api.ts";
 export function describeStandby(status: StandbyStatus): string {
   const { Source, Target, Copy, IsSourceLost, PausedMs = 0, IntervalSeconds, Error: error } = status;
   if (Target === undefined) return error ?? "no node has been selected yet";
+  const withoutCopy =
+    IsSourceLost && error !== undefined
+      ? `the copy on ${Target.Hostname} cannot be used`
+      : `the first copy to ${Target.Hostname} is not complete`;
   const parts = [
-    Copy === undefined
-      ? `the first copy to ${Target.Hostname} is not complete`
-      : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
+    Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
     ...(IsSourceLost ? [`it cannot be refreshed, because the data on ${Source.Hostname} is unavailable`] : []),
     ...(Copy && !IsSourceLost && IntervalSeconds !== undefined
       ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}`]

@@ -33,20 +33,14 @@ export function hasNoReportedFiles(view: View, names: readonly string[]): boolea
  * Returns the ways to continue without a node's data. Starting with an empty volume is offered only if there is no
  * standby copy, backup or old copy, or if the volumes are so new that there may be no backup yet.
  */
-export function formatLostDataHint(view: View, { names, hostname, serviceName, labels, slotFlag }: LostData): string {
+export function formatLostDataHint(view: View, lost: LostData): string {
+  const { names, hostname, serviceName, labels, slotFlag } = lost;
   const volumes = names.join(" ");
   const oldCopy = [...view.volumesNamed(names[0] ?? "")].find(
     (copy) => copy.replacedBy === hostname && copy.content === "data" && getAvailability(view, copy) === "available",
   );
-  const hasStandby = [...view.standbys()].some(
-    (standby) =>
-      isComplete(standby) &&
-      view.node(standby.to) !== undefined &&
-      view.service(standby.serviceId)?.spec.Name === serviceName &&
-      names.every((name) => standby.volumes.includes(name)),
-  );
   const fixes = [
-    ...(hasStandby ? [`switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`] : []),
+    ...listStandbyFixes(view, lost),
     ...(backupLabel.to in labels
       ? [`restore a backup with "skein service recover ${serviceName} --from-backup${slotFlag}"`]
       : []),
@@ -59,6 +53,25 @@ export function formatLostDataHint(view: View, { names, hostname, serviceName, l
   const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
   if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
   return `if the data is permanently lost, ${fixes.join(", or ")}`;
+}
+
+function listStandbyFixes(view: View, { names, serviceName, slotFlag }: LostData): readonly string[] {
+  const standbys = [...view.standbys()].filter(
+    (standby) =>
+      isComplete(standby) &&
+      view.node(standby.to) !== undefined &&
+      view.service(standby.serviceId)?.spec.Name === serviceName &&
+      names.some((name) => standby.volumes.includes(name)),
+  );
+  if (standbys.length === 0) return [];
+  const failover = `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
+  const isUsable = standbys.some(({ volumes }) => names.every((name) => volumes.includes(name)));
+  return [isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`];
+}
+
+/** A failover needs the service to have the same volumes as its standby copy. */
+export function formatVolumeRollbackHint(serviceName: string): string {
+  return `undo the change of the service's volumes with "skein service rollback ${serviceName}"`;
 }
 
 /** Returns the command that selects another node's copy of the volumes, if exactly one other node has data. */

@@ -12,7 +12,7 @@ import { choice, count, flag, labels, list, objectSchema, readDocument, text } f
 
 export function parseSourceReport(json: unknown): SourceReport {
   const volume = objectSchema<SourceReport["volumes"][number]>(
-    { labels, diskBytes: count },
+    { labels, diskBytes: count, isEmpty: flag },
     { defaults: { labels: {}, diskBytes: 0 } },
   );
   const defaults = { volumes: [], remappedRoot: "" };

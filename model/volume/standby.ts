@@ -20,6 +20,8 @@ export interface Standby {
   readonly to?: NodeId;
   /** The copy contains every write from before this time on the leader's clock. Absent until a copy is complete. */
   readonly capturedAt?: Instant;
+  /** The volumes that have files in the copy. */
+  readonly filledVolumes?: readonly string[];
   /** The start of the last refresh, whether or not it succeeded. */
   readonly attemptedAt?: Instant;
   /** How long the last refresh paused the task. */

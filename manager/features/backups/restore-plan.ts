@@ -12,6 +12,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
+import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
   findLastNode,
@@ -222,8 +223,22 @@ export function describeUnusedCopies(view: View, replica: Replica): readonly str
     );
 }
 
-/** Returns warnings about the old copies that a move has left behind, if they have newer data than the backup. */
+/** Returns warnings about the copies of the replica's volumes that have newer data than the backup. */
 export function describeNewerCopies(view: View, replica: Replica, { time }: StoredBackup): readonly string[] {
+  return [...describeNewerStandby(view, replica, time), ...describeNewerOldCopies(view, replica, time)];
+}
+
+function describeNewerStandby(view: View, { service, slot }: Replica, time: number): readonly string[] {
+  const standby = listCompleteStandbys(view, service.id, slot).find(({ to }) => view.node(to) !== undefined);
+  if (standby === undefined || standby.capturedAt <= time) return [];
+  const command = `skein service failover ${service.spec.Name}${formatSlotFlag(service, slot)}`;
+  return [
+    `node ${getNodeName(view, standby.to)} has a standby copy from ${new Date(standby.capturedAt).toISOString()}, which is newer than the backup: to use that copy instead, run "${command}"`,
+  ];
+}
+
+/** A move leaves an old copy behind. */
+function describeNewerOldCopies(view: View, replica: Replica, time: number): readonly string[] {
   const oldCopies = listOwnCopies(view, replica).flatMap(({ name, hostname }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>

@@ -27,6 +27,7 @@ export interface RefreshResult {
   readonly pauseDebtMs?: number;
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
+  readonly filledVolumes?: readonly string[];
   readonly error?: string;
 }
 

@@ -5,6 +5,7 @@ import { validateLabelGroups } from "../../../model/labels/registry.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { dayMs, minuteMs, Simulation } from "../backups/control/test/simulation.ts";
+import { describeNewerCopies } from "../backups/restore-plan.ts";
 import { listStandbyChanges } from "./placement.ts";
 
 /** The service db runs on w1. The nodes m1 and w2 can store its standby copy, unless they are listed as older. */
@@ -91,6 +92,41 @@ test("keeps the only copy when the label is removed while the source is down", (
   cluster.setStatus("w1", "ready");
   cluster.plan();
   expect(cluster.copies()).toEqual([]);
+});
+
+test.each(["m1", "w2"])("keeps the copy for seven days when an older backup is recovered on %s", (node) => {
+  const cluster = createCluster();
+  cluster.backUp();
+  cluster.wait(minuteMs);
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  const backup = assertPresent(cluster.backups[0], "the backup");
+  expect(describeNewerCopies(cluster.state, { service: cluster.service, slot: 1 }, backup)).toEqual([
+    expect.stringContaining('newer than the backup: to use that copy instead, run "skein service failover db"'),
+  ]);
+  const runId = cluster.restore("recoverService", node);
+  cluster.plan();
+  expect(cluster.getRun(runId)).toMatchObject({ state: "complete" });
+  cluster.refresh();
+  expect(cluster.state.standby(id)?.capturedAt).toBeDefined();
+  cluster.leader.now += 7 * dayMs;
+  cluster.plan();
+  expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();
+});
+
+test("advises a rollback instead of empty volumes when an update has added a volume during the outage", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.update("volume+=more:/more");
+  cluster.wait(minuteMs);
+  cluster.plan();
+  const problems = JSON.stringify(findProblems(cluster.state, cluster.leader.now));
+  expect(problems).toMatch(/skein service rollback db.*skein service failover db/);
+  expect(problems).not.toContain("volume forget");
+  expect(() => cluster.start(id)).toThrow("skein service rollback db");
 });
 
 test("lets a service that was removed and deployed again during an outage use its copy", () => {

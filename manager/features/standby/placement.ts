@@ -159,7 +159,8 @@ function isCopyNeeded(
   // The original may have been lost without a replacement, for example if a user has started over with empty volumes.
   const isAccountedFor = (name: string): boolean => {
     const copy = view.volume(volumeId(standby.from, name));
-    return copy !== undefined && (copy.supersededAt !== undefined || getAvailability(view, copy) === "available");
+    // Only a move gives an old copy an expiry time. A recovery replaces the data with a backup, which may be older.
+    return copy !== undefined && (copy.expiresAt !== undefined || getAvailability(view, copy) === "available");
   };
   return !isExpired && !standby.volumes.every(isAccountedFor);
 }

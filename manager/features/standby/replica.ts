@@ -10,6 +10,7 @@ import { type CompleteStandby, listCompleteStandbys, type Standby } from "../../
 import { findLastNode, isNodeLost } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
+import { formatVolumeRollbackHint } from "../../volume/hints.ts";
 import { findTargetProblem, getSlotVolumes, locateSlotData } from "../../volume/move-checks.ts";
 
 /** The current location of a replica's data. */
@@ -58,6 +59,15 @@ export function findFailoverCopy(view: View, service: Service, source: Source): 
   return copies.find(({ to }) => !isNodeLost(view, to)) ?? copies[0];
 }
 
+/** Returns the reason why the copy of a lost source cannot be used, if an update has changed the service's volumes. */
+export function findChangedVolumesProblem(view: View, service: Service, source: Source): string | undefined {
+  if (!isSourceLost(view, source) || findFailoverCopy(view, service, source) !== undefined) return undefined;
+  const copy = listCompleteStandbys(view, service.id, source.slot).find(({ from }) => from === source.from);
+  if (copy === undefined) return undefined;
+  const state = `the copy on ${getNodeName(view, copy.to)} has the volumes ${copy.volumes.join(", ")}`;
+  return `${state}: ${formatVolumeRollbackHint(service.spec.Name)}, and then fail over`;
+}
+
 /** Returns the reason why the replica could not switch to a copy on that node. Free capacity is not checked. */
 export function findStandbyNodeProblem(view: View, service: Service, source: Source, to: NodeId): string | undefined {
   const problem = findTargetProblem(view, service, { ...source, to }) ?? findVersionProblem(view, to);
@@ -96,6 +106,8 @@ export function requireFailoverCopy(
   const active = findActiveStandby(view, service, slot);
   if (source === undefined)
     throw createFailoverError(service, `no single node has the data of slot ${slot}: see "skein volume ls"`);
+  const problem = findChangedVolumesProblem(view, service, source);
+  if (problem !== undefined) throw createFailoverError(service, problem);
   if (active === undefined) throw createFailoverError(service, "it has no standby copy (see the label skein.standby)");
   throw createFailoverError(
     service,

@@ -10,6 +10,7 @@ import { formatSlotFlag } from "../../volume/hints.ts";
 import type { RefreshResult } from "./commands.ts";
 import {
   findActiveStandby,
+  findChangedVolumesProblem,
   findFailoverCopy,
   findSource,
   findStandbyNodeProblem,
@@ -56,7 +57,8 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     const isReserved =
       copy?.isInstalling === true || (service.move?.slot === slot && service.move.endedAt === undefined);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
-    return [{ source, active, copy, error: obstacle ?? active?.error, isBlocked: obstacle !== undefined }];
+    const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? active?.error;
+    return [{ source, active, copy, error, isBlocked: obstacle !== undefined }];
   });
 }
 

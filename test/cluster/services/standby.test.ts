@@ -42,6 +42,12 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     });
   }
 
+  /** Returns the path of a file in the generation that a failover would use. */
+  async function findInCopy(node: string, file: string): Promise<string> {
+    const storage = world.path(node, `skein-standby-${(await untilStatus(() => true)).Copy?.ID}`);
+    return `${storage}/${JSON.parse(fs.readFileSync(`${storage}/standby.json`, "utf8")).current}/db_data/${file}`;
+  }
+
   /** Makes a refresh due, and waits for its result. */
   async function refresh(): Promise<StandbyStatus> {
     const leader = assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
@@ -92,6 +98,33 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     fs.renameSync(`${data}.away`, data);
   });
 
+  test("does not move an emptied volume, because the standby copy would be deleted afterwards", async () => {
+    const data = world.path("w1", "db_data");
+    await refresh();
+    fs.renameSync(data, `${data}.away`);
+    fs.mkdirSync(data);
+    expect(await cli("service", "failover", "db")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("volume db_data is now empty on w1, but its standby copy has files"),
+    });
+    fs.rmdirSync(data);
+    fs.renameSync(`${data}.away`, data);
+    await until("the cleanup", async () => (await world.copies("db_data"))["w2"] === undefined);
+  });
+
+  test("repairs a copy that has lost a file, although the source has not changed", async () => {
+    await until("a refresh without a pause", async () => (await refresh()).PausedMs === 0);
+    fs.rmSync(await findInCopy("w2", "base/table"));
+    // The second refresh reuses the damaged generation.
+    for (const text of ["one", "uno"]) {
+      if (text !== "one") write("w1", text);
+      expect((await refresh()).Error).toBeUndefined();
+      expect(fs.readFileSync(await findInCopy("w2", "base/table"))).toEqual(
+        fs.readFileSync(world.path("w1", "db_data", "base", "table")),
+      );
+    }
+  });
+
   test("moves the service without loss when the source is available, and reverses the direction", async () => {
     const seed = vi.spyOn(StandbyTarget.prototype, "seed");
     write("w1", "two");
@@ -129,6 +162,17 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("--yes") });
     expect(refused.stdout).toMatch(/standby copy on w1 is from .* later writes will be lost/);
     expect((await world.request("POST", "/skein/v1/services/db/failover")).body.message).toContain("confirm the loss");
+  });
+
+  test("does not switch to a copy that has lost a file", async () => {
+    const [file, away] = [await findInCopy("w1", "base/table"), `${world.cluster.directory}/table`];
+    fs.renameSync(file, away);
+    expect(await cli("service", "failover", "--yes", "db")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("the standby copy of volume db_data is damaged"),
+    });
+    fs.renameSync(away, file);
+    await until("the cleanup", async () => (await world.copies("db_data"))["w1"]?.Reserved === undefined);
   });
 
   test("keeps the copy when a failover fails after the files were installed", async () => {

@@ -44,7 +44,7 @@ export class MoveSource {
       const { directory, labels } = await this.#open(name, operation.serviceId);
       await requireRsync(directory, signal);
       const listing = await listVolumeFiles(directory, { isLive: true, signal });
-      volumes.push({ labels, diskBytes: listing.diskBytes });
+      volumes.push({ labels, diskBytes: listing.diskBytes, isEmpty: listing.entryCount === 1 });
       bytes += listing.bytes;
     }
     this.progress = { ...this.progress, bytes };

@@ -75,7 +75,7 @@ export class StandbyHandler {
       case "send":
         return await source.send(operation, signal);
       case "confirm":
-        return await target.confirm(operation);
+        return await target.confirm(operation, signal);
       case "open":
         return await target.open(operation, signal);
       case "publish":

@@ -12,11 +12,19 @@ import { movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.
 import type { StandbyDataRequest, StandbyOperation } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { SeedRequest } from "../../io/feature.ts";
+import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
 import { keepFiles, removeWithContainers, requireReplaceable } from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
-import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
+import {
+  createStorage,
+  findStorage,
+  getStorageName,
+  isDiskFullError,
+  requireSpace,
+  requireStorage,
+} from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
 type Generation = "a" | "b";
@@ -28,6 +36,8 @@ interface StandbyRecord {
   readonly capturedAt: Instant;
   /** The labels of each volume, by volume name. */
   readonly labels: Readonly<Record<string, Labels>>;
+  /** The result of `measure` for each volume. Older versions did not record it. */
+  readonly sizes?: Readonly<Record<string, string>>;
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
   readonly spareCaptureId?: string;
   /** Set while the current generation's directories may be in the service's volumes. */
@@ -53,9 +63,10 @@ export class StandbyTarget {
     this.#id = id;
   }
 
-  async confirm({ captureId, capturedAt }: Operation<"confirm">): Promise<boolean> {
+  async confirm({ names, captureId, capturedAt }: Operation<"confirm">, signal: AbortSignal): Promise<boolean> {
     const { storage, record } = await this.#find();
     if (record === undefined || record.captureId !== captureId || record.isInstalling === true) return false;
+    for (const name of names) if ((await findDamage(storage, record, name, signal)) !== undefined) return false;
     await writeRecord(storage, { ...record, capturedAt });
     return true;
   }
@@ -103,13 +114,15 @@ export class StandbyTarget {
     const emptyNames: string[] = [];
     for (const name of names) if (await isEmpty(getSubdirectory(storage, generation, name))) emptyNames.push(name);
     await rejectEmptySource(storage, previous, { names, emptyNames });
+    const sizes: Record<string, string> = {};
+    for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
     await flushVolume(storage, signal);
     const spare = previous && { spareCaptureId: previous.captureId };
-    await writeRecord(storage, { current: generation, captureId, capturedAt, labels, ...spare });
+    await writeRecord(storage, { current: generation, captureId, capturedAt, labels, sizes, ...spare });
     return null;
   }
 
-  /** Renames the current generation's directories, so the time does not depend on their size. Safe to repeat. */
+  /** Renames the current generation's directories, so no data is copied. Safe to repeat. */
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<Instant> {
     const { names, namesToKeep = [] } = operation;
     this.#refresh = undefined;
@@ -123,6 +136,13 @@ export class StandbyTarget {
       if (await exists(directory)) pending.push({ name, directory, existing });
       else if (record.isInstalling !== true || existing?.labels[movedByLabel] !== this.#id)
         throw precondition(`the standby copy of volume ${name} no longer exists`);
+    }
+    for (const { name } of pending) {
+      const damage = await findDamage(storage, record, name, signal);
+      if (damage !== undefined)
+        throw precondition(
+          `the standby copy of volume ${name} is damaged (${damage}): bring the source node back, or restore a backup; the remaining files are in volume ${getStorageName(this.#id)}`,
+        );
     }
     await writeRecord(storage, { ...record, isInstalling: true });
     for (const { name, directory, existing } of pending) {
@@ -222,6 +242,25 @@ async function rejectEmptySource(
       throw precondition(`volume ${name} is now empty on the source, so the previous copy is kept`);
   if (emptyNames.length === names.length)
     throw precondition(`volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`);
+}
+
+/** Uses no inode numbers or times, because these change if Docker's data directory is copied to another disk. */
+async function measure(directory: VolumeDirectory, signal: AbortSignal): Promise<string> {
+  const { entryCount, bytes } = await listVolumeFiles(directory, { isLive: false, signal });
+  return `${entryCount - 1} files with ${bytes} bytes`;
+}
+
+/** Detects files that were deleted from the current generation or truncated, for example to free disk space. */
+async function findDamage(
+  storage: VolumeDirectory,
+  { current, sizes }: StandbyRecord,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const directory = getSubdirectory(storage, current, name);
+  if (!(await exists(directory))) return "its directory is missing";
+  const [expected, found] = [sizes?.[name], await measure(directory, signal)];
+  return expected === undefined || found === expected ? undefined : `${found} instead of ${expected}`;
 }
 
 async function isEmpty(directory: string): Promise<boolean> {

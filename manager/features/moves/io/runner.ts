@@ -20,7 +20,7 @@ import { getRequestedService, getServingService, isHeld } from "../../../../mode
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
-import { listCompleteStandbys } from "../../../../model/volume/standby.ts";
+import { listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
 import {
   getNodeName,
@@ -160,9 +160,9 @@ export class MoveRunner {
     const source = parseSourceReport(await this.#run(from, { kind: "inspect" }));
     this.#listingMs = this.#port.clock.monotonic() - startedAt;
     const configs = this.#listConfigs();
-    const standbyId = listCompleteStandbys(this.#port.view(), this.#serviceId, this.#move.slot).find(
-      (standby) => standby.to === to,
-    )?.id;
+    const standbys = listCompleteStandbys(this.#port.view(), this.#serviceId, this.#move.slot);
+    if (returnOf === undefined) this.#rejectEmptiedVolumes(source, standbys);
+    const standbyId = standbys.find((standby) => standby.to === to)?.id;
     for (const service of returnOf === undefined ? configs : configs.slice(0, 1))
       await this.#run(to, {
         kind: "prepare",
@@ -171,6 +171,17 @@ export class MoveRunner {
         ...this.#describeIncomingVolumes(source),
       });
     return source;
+  }
+
+  /** The standby copy is deleted after a move, so it must not be the only place that still has a volume's files. */
+  #rejectEmptiedVolumes(source: SourceReport, standbys: readonly Standby[]): void {
+    const { from, volumes } = this.#move;
+    const filled = standbys.find((standby) => standby.from === from)?.filledVolumes ?? [];
+    const name = volumes.find((volume, index) => source.volumes[index]?.isEmpty === true && filled.includes(volume));
+    if (name === undefined) return;
+    throw new Error(
+      `volume ${name} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, stop the service, remove its containers and the empty volume on that node, and fail over; to discard them, create a file in the volume`,
+    );
   }
 
   async #copyUntilConverged(): Promise<void> {

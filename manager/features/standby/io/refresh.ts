@@ -85,9 +85,10 @@ export class Refresh {
     // Each time is read before the node is asked, so the copy is never older than reported, whatever the node's clock.
     const stagedAt = clock.now();
     const source = parseStageReport(await run(from, { kind: "stage", serviceId }));
+    const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
-      this.#result = { ...this.#result, capturedAt: stagedAt };
+      this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
       return;
     }
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
@@ -104,7 +105,7 @@ export class Refresh {
     await run(from, { kind: "send", to, captureId, baseId });
     this.#requireSource();
     await run(to, { kind: "publish", captureId, capturedAt });
-    this.#result = { ...this.#result, capturedAt };
+    this.#result = { ...this.#result, capturedAt, filledVolumes };
   }
 
   /** Throws unless the target has everything else that the task needs. */
