@@ -26,7 +26,7 @@ export interface ProxyAssignments {
   update(view: IndexedView, changes: readonly RowChange[], changedServices: Iterable<ServiceId>): boolean;
 }
 
-export interface NodeJob {
+interface NodeJob {
   readonly item: AssignmentItem;
   /** A task without a row that the job runs. The node also gets its image, secrets and configs. */
   readonly task?: Task;
