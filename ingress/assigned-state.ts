@@ -26,6 +26,7 @@ export function buildProxyState(
   };
   const services = [...assignments.values()].filter((item) => item.kind === "routes").sort(compareByAge);
   const routes: ProxyRoute[] = [];
+  const firstHostsByRouteId = new Map<string, string | undefined>();
   const rejections: Rejection[] = [];
   const certificates = new Map<string, ProxyCertificate>();
   const claimedHostPaths = new Set<string>();
@@ -46,7 +47,8 @@ export function buildProxyState(
         const hosts = claimHosts(proxyRoute, claimedHostPaths);
         if (hosts.length < proxyRoute.hosts.length)
           rejections.push({ kind: "route", id, reason: duplicateRouteReason });
-        if (hosts.length > 0) routes.push({ ...proxyRoute, hosts });
+        routes.push({ ...proxyRoute, hosts });
+        firstHostsByRouteId.set(proxyRoute.id, hosts[0] ?? proxyRoute.hosts[0]);
       }
     }
   }
@@ -61,9 +63,14 @@ export function buildProxyState(
   const lacksCertificates = services.some((service) =>
     service.certificates.some(({ fileId }) => read(fileId) === undefined),
   );
+  const resolvedRoutes = routes.map((route) =>
+    withAuthTarget(route, routes, { serviceNamesByRouteId, firstHostsByRouteId }),
+  );
+  const authRouteIds = new Set(resolvedRoutes.map(({ authTarget }) => authTarget?.routeId));
   return {
     state: {
-      routes: routes.map((route) => withAuthTarget(route, routes, serviceNamesByRouteId)),
+      // A renamed authentication service must respond to checks while its predecessor still has its hosts.
+      routes: resolvedRoutes.filter(({ id, hosts }) => hosts.length > 0 || authRouteIds.has(id)),
       certificates: [...certificates.values()],
       trustedProxies,
       expectsProxyProtocol: expectsProxyProtocol === true,
@@ -74,20 +81,26 @@ export function buildProxyState(
   };
 }
 
-/** Leaves the target unset if no client could request the path from that service. The route is then rejected. */
+interface RouteIndexes {
+  readonly serviceNamesByRouteId: ReadonlyMap<string, string | undefined>;
+  /** Also has the routes whose hosts all belong to older services. */
+  readonly firstHostsByRouteId: ReadonlyMap<string, string | undefined>;
+}
+
+/** Leaves the target unset if the service has no route for the path, or a longer prefix hides it. The route is then rejected. */
 function withAuthTarget(
   route: ProxyRoute,
   all: readonly ProxyRoute[],
-  serviceNamesByRouteId: ReadonlyMap<string, string | undefined>,
+  { serviceNamesByRouteId, firstHostsByRouteId }: RouteIndexes,
 ): ProxyRoute {
   const forwardAuth = route.options?.forwardAuth;
   if (forwardAuth === undefined) return route;
   const ownRoutes = all.filter(({ id }) => serviceNamesByRouteId.get(id) === forwardAuth.serviceName);
   const target = findAuthRoute(ownRoutes, forwardAuth);
-  const [host] = target?.hosts ?? [];
+  const host = target && firstHostsByRouteId.get(target.id);
   if (target === undefined || host === undefined) return route;
   const routesOfHost = all.filter(({ hosts }) => hosts.includes(host));
-  if (findAuthRoute(routesOfHost, forwardAuth) !== target) return route;
+  if (findAuthRoute([target, ...routesOfHost], forwardAuth) !== target) return route;
   return { ...route, authTarget: { routeId: target.id, host: host.replace("*", "forward-auth") } };
 }
 

@@ -151,3 +151,17 @@ test("shows secrets only by name, even to an admin", async () => {
   expect(JSON.parse(stdout).Route.Options).toEqual({ auth: "secret:users" });
   for (const secret of ["PRIVATE", "HASH", Data]) expect(stdout).not.toContain(secret);
 });
+
+test.each([
+  ["has no ready task", {}, { desiredState: "shutdown" }],
+  ["is in maintenance mode", { maintenance: "true" }, {}],
+  ["has no route without forward-auth", { path: "/other" }, {}],
+])("reports a route as failed if its authentication service %s", async (cause, keys, task) => {
+  putService("shop_web", { host: "shop.test", tls: "off", "forward-auth": "auth_sso/" });
+  putService("auth_sso", { host: "sso.test", tls: "off" });
+  expect(await inspect("http://shop.test")).toMatchObject({ Result: "forward", Route: { Status: "ready" } });
+  putService("auth_sso", { host: "sso.test", tls: "off", ...keys }, task);
+  const message = expect.stringContaining(cause);
+  const Route = { Status: "failed", Problems: [message] };
+  expect(await inspect("http://shop.test")).toMatchObject({ Result: "failed", Message: message, Route });
+});

@@ -35,6 +35,11 @@ function deploy(file: string, ...flags: string[]) {
   return run("stack", "deploy", "-d", "--resolve-image=never", ...flags, "shop");
 }
 
+function createRoutedService(name: string, ...keys: string[]) {
+  const labels = ["port=80", ...keys].map((key) => `--label=skein.http.${key}`);
+  return run("service", "create", "-d", "--no-resolve-image", `--name=${name}`, ...labels, "app");
+}
+
 const createFile = (page: string): string => `services:
   web:
     image: shop
@@ -190,6 +195,7 @@ test.each([
 });
 
 test("resolves the service of forward-auth within the file, in any order, and keeps other names", async () => {
+  await createRoutedService("auth_sso", "host=login.test");
   const { stderr } = await deploy(`services:
   web:
     image: shop
@@ -205,4 +211,60 @@ test("resolves the service of forward-auth within the file, in any order, and ke
     "skein.http.forward-auth-headers": "X-A,X-B",
     "skein.http.api.forward-auth": "auth_sso/",
   });
+});
+
+const createAuthFile = (target: string, name = "sso"): string => `services:
+  web: { image: shop, x-skein: { http: { host: shop.test, port: 80, tls: off, forward-auth: ${target} } } }
+  ${name}: { image: sso, x-skein: { http: { host: sso.test, path: /auth, port: 80, tls: off } } }
+`;
+const listServices = () => [...cluster.world.state.services()].map(({ spec }) => spec.Name).sort();
+
+test.each([
+  ["soo/auth", /service soo does not exist/],
+  ["sso/other", /:2:\d+ .*forward-auth: service sso has no route without forward-auth for the path \/other/],
+])("rejects a deploy that changes forward-auth to %s, and keeps the route", async (target, error) => {
+  await deploy(createAuthFile("sso/auth"));
+  expect(await deploy(createAuthFile(target))).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(error) });
+  expect(getLabels()?.["skein.http.forward-auth"]).toBe("shop_sso/auth");
+});
+
+test("prunes a renamed authentication service only when no route names it", async () => {
+  await deploy(createAuthFile("sso/auth"));
+  await createRoutedService("wiki", "host=wiki.test", "forward-auth=shop_sso/auth");
+  for (const [target, users, ...flags] of [
+    ["sso/auth", "shop_web, wiki"],
+    ["login/auth", "wiki"],
+    ["login/auth", "wiki", "--dry-run"],
+  ] as const) {
+    const { exitCode, stderr } = await deploy(createAuthFile(target, "login"), "--prune", ...flags);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`is the forward-auth service of ${users}.`)]);
+    expect(listServices()).toEqual(["shop_sso", "shop_web", "wiki"]);
+  }
+  await deploy(createAuthFile("login/auth", "login"));
+  await run("service", "update", "-d", "--label-add=skein.http.forward-auth=shop_login/auth", "wiki");
+  const { exitCode, stdout } = await deploy(createAuthFile("login/auth", "login"), "--prune");
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining("Removing service shop_sso")]);
+});
+
+function deployAndWait(file: string) {
+  const quick = file.replaceAll("x-skein:", "deploy: { update_config: { monitor: 1ms } }, x-skein:");
+  writeFileSync(join(directory, "compose.yml"), quick);
+  return run("stack", "deploy", "--resolve-image=never", "shop");
+}
+
+test("starts a renamed authentication service before it switches a route to that service", async () => {
+  await deploy(createAuthFile("sso/auth"));
+  const { exitCode, stdout } = await deployAndWait(createAuthFile("login/auth", "login"));
+  expect([exitCode, stdout.match(/^\w+ing service \w+/gm)]).toEqual([
+    0,
+    ["Creating service shop_login", "Updating service shop_web"],
+  ]);
+});
+
+test("fails a deploy whose route cannot reach its authentication service", async () => {
+  await createRoutedService("login", "host=login.test");
+  expect((await deployAndWait(createAuthFile("login/"))).exitCode).toBe(0);
+  await run("service", "scale", "-d", "login=0");
+  const { exitCode, stderr } = await deployAndWait(createAuthFile("login/"));
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("status 503: service login has no ready task")]);
 });

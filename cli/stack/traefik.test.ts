@@ -130,3 +130,15 @@ test("prints the hint in a dry run, but not if Traefik runs or may be hidden fro
   await run("service", "create", "-d", "--no-resolve-image", "--name=edge", "traefik:v3");
   expect(await deploy(services)).toMatchObject({ exitCode: 0, stderr: "" });
 });
+
+test.each([
+  ["http://sso:3000/verify", "true"],
+  ["https://sso.test/verify", undefined],
+])("suggests maintenance mode if a rate limit would newly apply to the checks at %s", async (address, maintenance) => {
+  const { hints, keys } = await followHints({
+    web: [host, port, "routers.web.middlewares=m", `middlewares.m.forwardauth.address=${address}`],
+    sso: [port, "routers.s.rule=Host(`sso.test`)", "routers.s.middlewares=r", "middlewares.r.ratelimit.average=1"],
+  });
+  expect([keys["forward-auth"], keys["maintenance"]]).toEqual(["shop_sso/verify", maintenance]);
+  expect(hints.includes("the middleware r of the authentication service")).toBe(maintenance !== undefined);
+});

@@ -18,6 +18,7 @@ import { sendSpec } from "../service/spec/send.ts";
 import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { withTag } from "../text/image.ts";
+import { withAuthDependencies } from "./forward-auth.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 
 /** The progress of a deploy. */
@@ -55,12 +56,12 @@ export async function deployServices(
   context: ClientContext,
   deployment: Deployment,
 ): Promise<readonly WaitTarget[] | undefined> {
-  const { stack, compose, options, progress } = deployment;
-  const services = compose.services ?? {};
+  const { stack, options, progress } = deployment;
   const specs = await buildSpecs(context.api, deployment);
   const existingServices = new Map(
     (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
   );
+  const services = withAuthDependencies(deployment, existingServices);
   const waitTargets = new Map<string, WaitTarget>();
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {

@@ -5,6 +5,7 @@ import type { ClientContext } from "../context.ts";
 import { reportKeptImages, waitForServices } from "../service/wait.ts";
 import { applyStack, type DeployRequest } from "./apply.ts";
 import { listStackServices } from "./deploy-services.ts";
+import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
@@ -25,6 +26,7 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const { stack, plan, options } = request;
   await suggestRoutes(context, request);
   const orphans = options.prune === true ? findOrphanedServices(await listStackServices(api, stack), request) : [];
+  await requireUnusedForAuth(api, request, orphans);
   const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request));
   await removeServices(
     context,
@@ -36,7 +38,7 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const exitCode =
     options.detach === true
       ? reportKeptImages(context, waitTargets)
-      : await waitForServices(context, waitTargets, options);
+      : (await waitForServices(context, waitTargets, options)) || (await reportAuthProblems(context, request));
   if (exitCode === 0) await removeServices(context, servingOrphans);
   // Prune only after a successful deploy. After a failure, a rollback may still need the objects from the previous
   // compose file.

@@ -12,6 +12,7 @@ import type { RequestedFile } from "../service/spec/attachment.ts";
 import { resolveFileReferences } from "../service/spec/file-references.ts";
 import { hasFailedRun, listStackServices, prepareSpec } from "./deploy-services.ts";
 import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
+import { requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
 import { type FilePreview, listMountedIds, previewFile } from "./secret-config.ts";
@@ -66,6 +67,7 @@ export async function previewStack(context: ClientContext, request: StackRequest
   const isUpdated = ({ Spec }: Service): boolean =>
     services.some(({ name, after }) => name === Spec.Name && after !== undefined);
   const pruned = options.prune === true ? findOrphanedServices(existing, request) : [];
+  await requireUnusedForAuth(api, request, pruned);
   const remaining = existing.filter((service) => !pruned.includes(service));
   const rollbackIds = listMountedIds(remaining.map((item) => (isUpdated(item) ? item.Spec : item.PreviousSpec)));
   return [

@@ -125,6 +125,17 @@ describe.each(protocols)("over %s", (protocol) => {
     expect(served).toEqual([]);
   });
 
+  test("sends checks to a renamed service while its predecessor still has the host", async () => {
+    const site = new OptionSite(protocol);
+    const { checks, services } = await startServices();
+    const old = { keys: { host: "sso.site.test" }, tasks: [await startTask("old", echo)] };
+    expect(await site.deploy({ ...services, old })).toMatchObject([{ id: "sso/" }]);
+    expect((await site.send("web/", { headers: signedIn })).status).toBe(200);
+    expect((await site.send("web/")).status).toBe(302);
+    expect((await site.send("sso/")).status).toBe(200);
+    expect(checks).toMatchObject([{ headers: { host: "sso.site.test" } }, {}]);
+  });
+
   test("serves the route's error page and headers if the service has been removed", async () => {
     const site = new OptionSite(protocol);
     const { served, services } = await startServices();

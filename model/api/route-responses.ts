@@ -25,6 +25,8 @@ export interface RouteSummary {
   readonly Status: RouteStatus;
   /** Set while a proxy loads the basic authentication secret. The users of a previous secret stay valid until then. */
   readonly IsLoadingUsers?: boolean;
+  /** Set if the route responds with status 503 because its `forward-auth` service cannot respond. Contains the cause. */
+  readonly AuthProblem?: string;
   /** Certificate and proxy errors that affect the route. Each message includes the cause. */
   readonly Problems: readonly string[];
 }

@@ -1,6 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import { findClaimConflict, listHostClaims } from "../../../model/http/claims.ts";
 import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
+import { findAuthRoute } from "../../../model/http/route-options.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
 import { addError, type Path, type SourceLocation } from "../source-location.ts";
@@ -69,14 +70,43 @@ export function checkRouteConflicts(stack: string, compose: Compose, locate: Sou
         .slice(0, index)
         .flatMap((other) => findClaimConflict(claim, other, `service ${other.key}`) ?? []);
       if (conflict === undefined) continue;
-      const locateInService: SourceLocator = (path) => locate(["services", key, ...path]);
-      const location =
-        compose.services?.[key]?.deploy?.labels?.[claim.label] === undefined
-          ? locateKey(claim.label.slice("skein.".length), locateInService)
-          : locateInService(["deploy", "labels", claim.label]);
-      addError(location, conflict);
+      addError(locateLabel(compose, { key, label: claim.label }, locate), conflict);
     }
   }
+}
+
+/**
+ * Records an error for each `forward-auth` that names a service of the file without a suitable route. The managers cannot
+ * check this, because a deploy may update that service later.
+ */
+export function checkAuthRoutes(stack: string, compose: Compose, locate: SourceLocator): void {
+  const services = Object.keys(compose.services ?? {}).map((key) => {
+    const { Name, Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
+    return { key, name: Name, routes: parseStoredRoutes(Labels) };
+  });
+  for (const { key, routes } of services) {
+    for (const { name, options: { forwardAuth } = {} } of routes) {
+      if (forwardAuth === undefined) continue;
+      const target = services.find((service) => service.name === forwardAuth.serviceName);
+      if (target === undefined || findAuthRoute(target.routes, forwardAuth) !== undefined) continue;
+      addError(
+        locateLabel(compose, { key, label: getRouteLabel(name, "forward-auth") }, locate),
+        `service ${target.key} has no route without forward-auth for the path ${forwardAuth.path}: add such a route`,
+      );
+    }
+  }
+}
+
+/** Returns the location of a service's route label, which is either under `deploy.labels` or under `x-skein`. */
+function locateLabel(
+  compose: Compose,
+  { key, label }: { readonly key: string; readonly label: string },
+  locate: SourceLocator,
+): SourceLocation {
+  const locateInService: SourceLocator = (path) => locate(["services", key, ...path]);
+  return compose.services?.[key]?.deploy?.labels?.[label] === undefined
+    ? locateKey(label.slice("skein.".length), locateInService)
+    : locateInService(["deploy", "labels", label]);
 }
 
 function findReferenceError(key: string, value: string, compose: Compose): string | undefined {

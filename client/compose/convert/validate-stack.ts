@@ -18,7 +18,7 @@ import {
 import { getImageName, withoutBuildSecrets } from "./build-rules.ts";
 import { getRequestedFiles, toServiceSpec } from "./service-spec.ts";
 import { getObjectName, planStack, type StackPlan } from "./stack-plan.ts";
-import { checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
+import { checkAuthRoutes, checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
@@ -62,6 +62,7 @@ export function checkStack(loaded: LoadResult, name: string, readData: FileDataR
   throwIfErrors(diagnostics);
   for (const key of Object.keys(compose.services ?? {})) checkSpec(key, stack);
   checkRouteConflicts(name, compose, stack.locate);
+  checkAuthRoutes(name, compose, stack.locate);
   const plan = planStack(name, compose, read);
   for (const { Name } of plan.networks) {
     const problem = getNameError(Name);

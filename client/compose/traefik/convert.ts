@@ -4,7 +4,7 @@ import { findAuthRoute } from "../../../model/http/route-options.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { routeHeaderKeys, toSkeinLabels } from "../schema/skein-keys.ts";
 import { readTraefikLabels, type Settings } from "./labels.ts";
-import { convertMiddleware, type MiddlewareContext, type RouteKeys } from "./middlewares.ts";
+import { type AuthTarget, convertMiddleware, type MiddlewareContext, type RouteKeys } from "./middlewares.ts";
 import { type Router, readRouters } from "./routers.ts";
 
 /** The routes that replace the Traefik labels of one service. */
@@ -40,7 +40,7 @@ export function convertTraefikLabels(stack: string, compose: Compose): readonly 
     .map(({ key, labels }) => ({ key, labels, routers: readRouters(labels, middlewares) }));
   const { candidates, displaced } = selectCandidates(services);
   const secureHosts = findSecureHosts(candidates);
-  const findAuthTarget = (address: string): string | undefined => findAuthService(stack, candidates, address);
+  const findAuthTarget = (address: string): AuthTarget | undefined => findAuthService(stack, candidates, address);
   return services.map(({ key, labels, routers }) => {
     const dropped = routers.filter(({ matches }) => matches === undefined || matches.some(isInvalidMatch));
     const duplicates = routers.filter((router) => displaced.has(router));
@@ -106,7 +106,7 @@ function findSecureHosts(candidates: readonly Candidate[]): ReadonlySet<string> 
 }
 
 /** The address names either a service and its port, or the host of a router. */
-function findAuthService(stack: string, candidates: readonly Candidate[], address: string): string | undefined {
+function findAuthService(stack: string, candidates: readonly Candidate[], address: string): AuthTarget | undefined {
   const url = URL.parse(address);
   if (url === null) return undefined;
   const { hostname, port, pathname, search } = url;
@@ -116,7 +116,9 @@ function findAuthService(stack: string, candidates: readonly Candidate[], addres
       ([key, `${stack}_${key}`].includes(hostname) && (port || defaultPort) === (router.keys["port"] ?? defaultPort)),
   );
   const target = findAuthRoute(reachable, { serviceName: "", path: pathname, headers: [] });
-  return target && `${target.key}${pathname}${search}`;
+  if (target === undefined) return undefined;
+  const bypassedMiddlewares = target.hosts.includes(hostname) ? [] : target.router.middlewares;
+  return { value: `${target.key}${pathname}${search}`, bypassedMiddlewares };
 }
 
 function convertRoute(

@@ -11,18 +11,27 @@ export interface Conversion {
   readonly gaps: readonly string[];
 }
 
+export interface AuthTarget {
+  /** The value of `forward-auth`. */
+  readonly value: string;
+  /** The middlewares of the service's router, if Traefik sends its checks directly to the service. */
+  readonly bypassedMiddlewares: readonly string[];
+}
+
 export interface MiddlewareContext {
   /** The middlewares of all services, because a router can use any of them. */
   readonly middlewares: ReadonlyMap<string, Settings>;
   /** The route's path prefix. */
   readonly path: string;
-  /** Returns the value of `forward-auth` for a URL, or undefined if no route of the file serves that URL. */
-  readonly findAuthTarget: (address: string) => string | undefined;
+  /** Returns undefined if no route of the file serves the URL. */
+  readonly findAuthTarget: (address: string) => AuthTarget | undefined;
 }
 
 /** Reads the settings of a middleware, and tracks them so that no setting is dropped without a note. */
 class SettingsReader {
   readonly unread: Map<string, string>;
+  /** The ways in which the converted settings behave differently. */
+  readonly differences: string[] = [];
 
   constructor(settings: Settings) {
     // A setting such as "compress=true" only selects the type.
@@ -46,6 +55,7 @@ type Header = readonly [name: string, value: string | undefined];
 type Converter = (settings: SettingsReader, context: MiddlewareContext) => RouteKeys | string;
 
 const maxChainDepth = 4;
+const harmlessForChecks = ["buffering", "compress", "headers", "redirectscheme", "retry"];
 const basicAuthHint = 'create a secret with "htpasswd -nB USER", and set auth: secret:NAME';
 const credentialHeaderPattern = /authorization|cookie|key|password|secret|token/i;
 
@@ -87,7 +97,8 @@ export function convertMiddleware(name: string, context: MiddlewareContext): Con
   const reader = new SettingsReader(settings);
   const keys = converters.get(type)?.(reader, context) ?? `routes have no equivalent of ${type}`;
   if (typeof keys === "string") return { name, keys: {}, gaps: [keys] };
-  return { name, keys, gaps: [...reader.unread.keys()].map((path) => `${path} is not converted`) };
+  const unconverted = [...reader.unread.keys()].map((path) => `${path} is not converted`);
+  return { name, keys, gaps: [...reader.differences, ...unconverted] };
 }
 
 /** Accepts settings that only tune something which routes do on their own. */
@@ -126,13 +137,22 @@ function convertStripPrefix(settings: SettingsReader, { path }: MiddlewareContex
   return prefix === path ? { "strip-path": "true" } : "strip-path can only remove the route's whole path";
 }
 
-function convertForwardAuth(settings: SettingsReader, { findAuthTarget }: MiddlewareContext): RouteKeys | string {
+function convertForwardAuth(
+  settings: SettingsReader,
+  { findAuthTarget, middlewares }: MiddlewareContext,
+): RouteKeys | string {
   const target = findAuthTarget(settings.take("forwardauth.address") ?? "");
   if (target === undefined) return "give the authentication service a route, and set forward-auth: SERVICE/PATH";
+  for (const name of target.bypassedMiddlewares) {
+    if (harmlessForChecks.includes(getMiddlewareType(middlewares.get(name)) ?? "")) continue;
+    settings.differences.push(
+      `the middleware ${name} of the authentication service will also apply to the check of every request, so give that service a separate route for the path of the checks`,
+    );
+  }
   // The proxy always sets the X-Forwarded headers itself.
   settings.take("forwardauth.trustforwardheader");
   const headers = splitList(settings.take("forwardauth.authresponseheaders")).join();
-  return { "forward-auth": target, ...(headers !== "" && { "forward-auth-headers": headers }) };
+  return { "forward-auth": target.value, ...(headers !== "" && { "forward-auth-headers": headers }) };
 }
 
 function convertHeaders(settings: SettingsReader): RouteKeys | string {

@@ -354,6 +354,20 @@ describe("secrets of routes", () => {
   });
 });
 
+test("lets a deployer authenticate with a route of another stack only if that route has no allow list", () => {
+  const routed = (name: string, stack: object, keys: Readonly<Record<string, string>>): ServiceSpec => {
+    const labels = Object.entries({ host: "a.test", port: "80", ...keys });
+    const routeLabels = Object.fromEntries(labels.map(([key, value]) => [`skein.http.${key}`, value]));
+    return sample.spec(name, { Labels: { ...stack, ...routeLabels } });
+  };
+  const privateRoute = { "b.host": "a.test", "b.port": "80", "b.path": "/private", "b.allow": "10.0.0.0/8" };
+  cluster.put("service", sample.service("sso", routed("shop_admin_sso", otherStackLabels, privateRoute)));
+  const protect = (path: string) => routed("shop_web", shopLabels, { "forward-auth": `shop_admin_sso${path}` });
+  expect(create(shopDeployer, protect("/check"))).not.toThrow();
+  expect(create(shopDeployer, protect("/private"))).toThrow("has an allow list");
+  expect(create(deployer, protect("/private"))).not.toThrow();
+});
+
 describe("volume moves", () => {
   const mount = (Source: string): ServiceSpec =>
     withContainer({ Mounts: [{ Type: "volume", Source, Target: "/data" }] });

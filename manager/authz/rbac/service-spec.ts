@@ -4,6 +4,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listNewReferences } from "../../../model/http/claims.ts";
 import { getIngressSecretNames } from "../../../model/http/ingress.ts";
+import { type ForwardAuth, findAuthRoute } from "../../../model/http/route-options.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
 import { backupLabel } from "../../../model/labels/features/backups.ts";
 import { parseFollowInterval } from "../../../model/labels/features/follow.ts";
@@ -56,6 +57,7 @@ export function authorizeNewReferences(caller: Caller, spec: ServiceSpec, rows: 
 /** Throws if the spec refers to an object that the caller cannot see, or requests a privilege that the caller lacks. */
 export function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
   const { all, visible, before } = rows;
+  rejectPrivateAuthRoutes(caller, spec, rows);
   const hasSameAffinity = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !hasSameAffinity) requireOwnAffinityTargets(caller, spec, rows);
   // A deployer may scale and relabel a service that an admin set up, as long as the service's containers stay the same.
@@ -94,6 +96,25 @@ function authorizeRouteReferences(spec: ServiceSpec, { visible, before }: SpecCo
     if (!rows.some((row) => row.spec.Name === name)) throw notFoundError(kind, name);
   }
   return references.filter(({ kind }) => kind === "secret").map(({ name }) => name);
+}
+
+/**
+ * Throws if a new `forward-auth` value names a route of another stack that has an allow list. A check has the address
+ * of the visitor, so the caller's service could otherwise read the response headers of a route that it cannot reach.
+ */
+function rejectPrivateAuthRoutes(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
+  const listTargets = (candidate: ServiceSpec): readonly ForwardAuth[] =>
+    getServiceSettings(candidate).routes.flatMap(({ options }) => options?.forwardAuth ?? []);
+  const keptTargets = before === undefined ? [] : listTargets(before);
+  for (const target of listTargets(spec)) {
+    const { serviceName } = target;
+    if (visible.serviceByName(serviceName) !== undefined || keptTargets.some((kept) => isSame(kept, target))) continue;
+    const other = all.serviceByName(serviceName);
+    if (other === undefined || findAuthRoute(getServiceSettings(other.spec).routes, target)?.allow === undefined)
+      continue;
+    const fix = "its route has an allow list, so an admin must set forward-auth";
+    throw permissionError(caller, `permission to authenticate with service ${serviceName} of another stack: ${fix}`);
+  }
 }
 
 /**

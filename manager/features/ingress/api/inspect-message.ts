@@ -22,6 +22,9 @@ export function describeResolution(resolved: ResolvedRequest): Pick<RouteInspect
     const Message = `No route that you can view has the host ${request.host}. Without a route, ${effect}.`;
     return { Result: "no-route", Message };
   }
+  // The proxy checks authentication before it forwards a request or serves the maintenance page.
+  if (route?.AuthProblem !== undefined && (action.kind === "forward" || action.kind === "maintenance"))
+    return { Result: "failed", Message: `The proxy responds with status 503, because ${route.AuthProblem}` };
   if (isRejected)
     return { Result: "failed", Message: `A route of ${route?.ServiceName} matches, but no node serves the route.` };
   if (isExpired) return { Result: "failed", Message: "Clients reject the certificate, because it has expired." };

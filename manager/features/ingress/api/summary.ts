@@ -2,6 +2,7 @@ import type { Instant } from "../../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getRouteId, getRouteLabel, type HttpRoute, routeKeys } from "../../../../model/http/route.ts";
+import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
 import { findFallbackPort, getClosedPorts, isRouteClosed } from "../../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../../model/http/route-url.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
@@ -11,6 +12,7 @@ import type { Service } from "../../../../model/service/service.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import { isDesiredAlive, type Task } from "../../../../model/task/task.ts";
 import { countRunning } from "../../../api/overview/task-problem.ts";
+import { getRoutes } from "../../../store/routes.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { checkCertificate, checkProxies, checkRejections } from "./problems.ts";
 import { ProxyReports } from "./proxies.ts";
@@ -35,11 +37,8 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
     const tasks = [...view.tasksOfService(service.id)];
     const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
     return routes.map((route): RouteSummary => {
-      const ready = tasks
-        .filter(isReadyBackend)
-        .filter(
-          (task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined,
-        ).length;
+      const ready = countReadyBackends(service, route, tasks);
+      const authProblem = findAuthProblem(view, reports, { service, route });
       const portProblems = listPortProblems(service, route, tasks);
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
@@ -62,7 +61,10 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
         DesiredBackends: desired,
         Certificates: certificates.map(convertCertificate),
         Status: getStatus(route, {
-          hasFailed: !isServed || certificateProblems.some(({ level }) => level === "error"),
+          hasFailed:
+            !isServed ||
+            (authProblem !== undefined && desired > 0) ||
+            certificateProblems.some(({ level }) => level === "error"),
           isPending: isLoadingUsers || certificates.some(({ validity }) => validity === undefined),
           hasBackends: ready > 0,
           hasProblems:
@@ -70,7 +72,11 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
             portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
         ...(isLoadingUsers && { IsLoadingUsers: true }),
+        ...(authProblem !== undefined && { AuthProblem: authProblem }),
         Problems: [
+          ...(authProblem === undefined || problems.some(({ cause }) => cause.endsWith(authProblem))
+            ? []
+            : [`Forward authentication for ${route.hosts[0]} is unavailable: ${authProblem}`]),
           ...(isLoadingUsers
             ? [
                 `The users in secret ${route.authSecretName} cannot log in yet: the proxy is loading the secret, which takes one password hash per user`,
@@ -91,6 +97,37 @@ function listOptions({ spec }: Service, { name }: HttpRoute): readonly (readonly
     const value = spec.Labels[getRouteLabel(name, key)];
     return value === undefined ? [] : [[key, value] as const];
   });
+}
+
+/** Returns the reason why the route's authentication service cannot respond to checks. */
+function findAuthProblem(
+  view: View,
+  reports: ProxyReports,
+  { service, route }: { readonly service: Service; readonly route: HttpRoute },
+): string | undefined {
+  const forwardAuth = route.options?.forwardAuth;
+  if (forwardAuth === undefined) return undefined;
+  const { serviceName } = forwardAuth;
+  const missing = describeMissingAuthRoute(forwardAuth);
+  const authService = view.serviceByName(serviceName);
+  // The view may hide the services of other stacks, so only the proxies' reports show whether such a service exists.
+  if (authService === undefined)
+    return reports.listRejections(service.id, route).some(({ reason }) => reason.endsWith(missing))
+      ? missing
+      : undefined;
+  const authRoute = findAuthRoute(getRoutes(authService), forwardAuth);
+  if (authRoute === undefined) return missing;
+  if (authRoute.maintenance !== undefined)
+    return `the route of service ${serviceName} is in maintenance mode: remove its maintenance key`;
+  if (countReadyBackends(authService, authRoute, [...view.tasksOfService(authService.id)]) > 0) return undefined;
+  return `service ${serviceName} has no ready task. Run: skein service explain ${serviceName}`;
+}
+
+function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
+  return tasks
+    .filter(isReadyBackend)
+    .filter((task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined)
+    .length;
 }
 
 function isReadyBackend(task: Task): boolean {

@@ -5,6 +5,7 @@ import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import { getRouteLabel } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
 import { getHostname, isListening } from "../../../../model/node/description.ts";
@@ -32,7 +33,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   rejectExclusiveNetwork(draft, spec);
   requireRouteOptionSupport(draft, spec, check.service?.spec);
   requireMatchingCertificates(draft, spec, check);
-  if (check.isDeploy !== true) requireAuthRoutes(draft, spec, check);
+  requireAuthRoutes(draft, spec, check);
   const blockingConflict = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
   if (blockingConflict !== undefined) throw invalid(blockingConflict);
   const [conflict] = listRouteConflicts(draft, spec, check.service);
@@ -48,12 +49,13 @@ function describeHandover(conflict: string): string {
   return `${cause}. The older of the two services gets the requests until one of them is updated or removed`;
 }
 
-/** A deploy may create the authentication service later. Until then, the proxies report the route and deny its requests. */
-function requireAuthRoutes(draft: Draft, spec: ServiceSpec, { service }: ServiceCheck): void {
+/** A deploy may create a service of its own stack later. Until then, the proxies report the route and deny its requests. */
+function requireAuthRoutes(draft: Draft, spec: ServiceSpec, { service, isDeploy }: ServiceCheck): void {
   const { routes } = getServiceSettings(spec);
   for (const { name, options: { forwardAuth } = {} } of routes) {
     const label = getRouteLabel(name, "forward-auth");
     if (forwardAuth === undefined || spec.Labels[label] === service?.spec.Labels[label]) continue;
+    if (isDeploy === true && forwardAuth.serviceName.startsWith(`${spec.Labels[stackLabel]}_`)) continue;
     const other = draft.serviceByName(forwardAuth.serviceName);
     const otherRoutes = other?.spec.Name === forwardAuth.serviceName ? getRoutes(other) : [];
     if (findAuthRoute(spec.Name === forwardAuth.serviceName ? routes : otherRoutes, forwardAuth) === undefined)
