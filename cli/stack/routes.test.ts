@@ -268,3 +268,10 @@ test("fails a deploy whose route cannot reach its authentication service", async
   const { exitCode, stderr } = await deployAndWait(createAuthFile("login/"));
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining("status 503: service login has no ready task")]);
 });
+
+test.each([[[]], [["--to=1"]]])("warns if `service rollback` with %j removes a route's access check", async (flags) => {
+  await createRoutedService("wiki", "host=wiki.test");
+  await run("service", "update", "-d", "--env-add=A=1", "--label-add=skein.http.allow=10.0.0.0/8", "wiki");
+  const { stdout, stderr } = await run("service", "rollback", "-d", ...flags, "wiki");
+  expect(stdout + stderr).toContain("removes the label skein.http.allow, which restricted access to wiki.test");
+});

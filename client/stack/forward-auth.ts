@@ -1,8 +1,8 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
-import { parseStoredRoutes } from "../../model/http/route.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
+import { listAuthServices, toRouteKeys } from "../compose/convert/route-references.ts";
 import { toServiceSpec } from "../compose/convert/service-spec.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { getStartOrder } from "../compose/schema/depends-on.ts";
@@ -22,7 +22,7 @@ type NamedLabels = Pick<Service["Spec"], "Name" | "Labels">;
 
 /** Throws if a route would still name one of the services that the deploy is about to prune. */
 export async function requireUnusedForAuth(api: Api, request: StackFile, orphans: readonly Service[]): Promise<void> {
-  const routedOrphans = orphans.filter(({ Spec }) => parseStoredRoutes(Spec.Labels).length > 0);
+  const routedOrphans = orphans.filter(({ Spec }) => Object.keys(toRouteKeys(Spec.Labels)).length > 0);
   if (routedOrphans.length === 0) return;
   const deployed = listSpecs(request);
   const replacedNames = new Set([...deployed, ...orphans.map(({ Spec }) => Spec)].map(({ Name }) => Name));
@@ -33,8 +33,8 @@ export async function requireUnusedForAuth(api: Api, request: StackFile, orphans
     // A name without the stack's prefix remains in the file if only the service was renamed.
     const namesInFile = [name, name.slice(request.stack.length + 1)];
     const users = [
-      ...deployed.filter((spec) => listAuthServices(spec).some((target) => namesInFile.includes(target))),
-      ...others.filter((spec) => listAuthServices(spec).includes(name)),
+      ...deployed.filter((spec) => listAuthServices(spec.Labels).some((target) => namesInFile.includes(target))),
+      ...others.filter((spec) => listAuthServices(spec.Labels).includes(name)),
     ];
     if (users.length === 0) continue;
     throw new CliError(
@@ -57,8 +57,8 @@ export function withAuthDependencies(request: StackFile, existing: ReadonlyMap<s
   for (const spec of specs) {
     const before = existing.get(spec.Name)?.Spec;
     // Protection for a public service must not wait.
-    if (before === undefined || listAuthServices(before).length === 0) continue;
-    for (const target of listAuthServices(spec).filter((name) => newNames.includes(name))) {
+    if (before === undefined || listAuthServices(before.Labels).length === 0) continue;
+    for (const target of listAuthServices(spec.Labels).filter((name) => newNames.includes(name))) {
       const service = services[getKey(spec.Name)];
       const dependencies = { [getKey(target)]: {}, ...service?.depends_on };
       const ordered = { ...services, [getKey(spec.Name)]: { ...service, depends_on: dependencies } };
@@ -71,7 +71,7 @@ export function withAuthDependencies(request: StackFile, existing: ReadonlyMap<s
 
 /** Returns exit code 1 if a route of the file has tasks, but its authentication service cannot respond. */
 export async function reportAuthProblems({ api, terminal }: ClientContext, request: StackFile): Promise<number> {
-  const service = listSpecs(request).flatMap((spec) => (listAuthServices(spec).length > 0 ? [spec.Name] : []));
+  const service = listSpecs(request).flatMap((spec) => (listAuthServices(spec.Labels).length > 0 ? [spec.Name] : []));
   if (service.length === 0) return 0;
   const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", {
     filters: encodeFilters([], { service }),
@@ -88,8 +88,4 @@ function listSpecs({ stack, compose }: StackFile): readonly NamedLabels[] {
   return Object.keys(compose.services ?? {}).map((key) =>
     toServiceSpec(stack, key, compose, { secrets: [], configs: [] }),
   );
-}
-
-function listAuthServices({ Labels }: NamedLabels): readonly string[] {
-  return parseStoredRoutes(Labels).flatMap(({ options }) => options?.forwardAuth?.serviceName ?? []);
 }

@@ -89,6 +89,8 @@ export interface ServiceCheck {
   readonly context: Context;
   /** Whether the spec is part of a `stack deploy`. */
   readonly isDeploy?: boolean;
+  /** Whether a user has requested a rollback to the spec. */
+  readonly isRollback?: boolean;
 }
 
 /** An event that each webhook receives once. Unlike a problem, it is never resolved. */

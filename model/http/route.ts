@@ -25,6 +25,9 @@ export const routeKeys = [
 ] as const;
 type RouteKey = (typeof routeKeys)[number];
 
+/** The keys that restrict who can reach a route. */
+export const accessKeys = ["allow", "auth", "forward-auth"] as const;
+
 export type RouteTls =
   | { readonly kind: "auto" | "internal" | "off" }
   /** The secret contains the certificate chain and the private key in PEM format. */

@@ -1,7 +1,8 @@
 import type { Api } from "../../../client/api/api.ts";
 import { sendSpec } from "../../../client/service/spec/send.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
-import type { Service } from "../../../model/api/responses.ts";
+import { indentContinuationLines } from "../../../client/text/escape.ts";
+import type { Service, ServiceCreateResponse } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
 import { uintFlag } from "../../flag.ts";
 import { waitFlags } from "../spec/flags.ts";
@@ -21,19 +22,26 @@ export const rollback = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
-    const before = await requestRollback(context.api, service, values.to);
+    const { before, warnings } = await requestRollback(context.api, service, values.to);
+    for (const warning of warnings) context.terminal.warn(`${warning}\n`);
     context.terminal.print(`${name}\n`);
     const waitTarget = { id: service.ID, previousUpdateStartTime: before.UpdateStatus?.StartedAt, isRollback: true };
     return values.detach === true ? 0 : waitForServices(context, [waitTarget], values);
   },
 });
 
-/** Requests the rollback. Returns the service as it was before the request. */
-async function requestRollback(api: Api, service: Service, revision: number | undefined): Promise<Service> {
+/** Requests the rollback. `before` is the service as it was before the request. */
+async function requestRollback(
+  api: Api,
+  service: Service,
+  revision: number | undefined,
+): Promise<{ readonly before: Service; readonly warnings: readonly string[] }> {
   if (revision !== undefined) {
-    await api.post(`/skein/v1/services/${service.ID}/rollback`, { query: { to: String(revision) } });
-    return service;
+    const response = await api.post<Pick<ServiceCreateResponse, "Warnings"> | undefined>(
+      `/skein/v1/services/${service.ID}/rollback`,
+      { query: { to: String(revision) } },
+    );
+    return { before: service, warnings: (response?.Warnings ?? []).map(indentContinuationLines) };
   }
-  const { before } = await sendSpec(api, service, service.Spec, { query: { rollback: "previous" } });
-  return before;
+  return sendSpec(api, service, service.Spec, { query: { rollback: "previous" } });
 }

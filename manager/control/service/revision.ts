@@ -41,7 +41,7 @@ export function rollBackTo(
   // meantime.
   const requested = withStoppedLabel(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
-  const warnings = checkWithFeatures(draft, to.spec, { service, context });
+  const warnings = checkWithFeatures(draft, to.spec, { service, context, isRollback: true });
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
   const rolledBack: ConfiguredService = {
     ...rest,

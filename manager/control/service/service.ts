@@ -213,7 +213,7 @@ function rollBack(draft: Draft, service: ConfiguredService, context: Context, by
     throw precondition(`service ${service.id} does not have a previous spec`);
   // Validate the previous spec again, because its networks, secrets and configs may have been removed in the meantime.
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
-  const warnings = checkWithFeatures(draft, previousSpec, { service, context });
+  const warnings = checkWithFeatures(draft, previousSpec, { service, context, isRollback: true });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   const rolledBack: ConfiguredService = {
     ...rest,

@@ -1,6 +1,6 @@
 import type { ProxyAction, ProxyRequest } from "../../../../ingress/resolve-request.ts";
 import type { RouteInspection, RouteSummary } from "../../../../model/api/route-responses.ts";
-import type { HttpRoute } from "../../../../model/http/route.ts";
+import { accessKeys, type HttpRoute } from "../../../../model/http/route.ts";
 
 interface ResolvedRequest {
   readonly request: ProxyRequest;
@@ -12,8 +12,6 @@ interface ResolvedRequest {
   readonly isRejected: boolean;
   readonly isExpired: boolean;
 }
-
-const accessKeys = ["allow", "auth", "forward-auth"];
 
 export function describeResolution(resolved: ResolvedRequest): Pick<RouteInspection, "Result" | "Message"> {
   const { request, action, route, routesOfHost, isRejected, isExpired } = resolved;

@@ -3,7 +3,7 @@ import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import { listNewReferences, proxyPorts } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
-import { getRouteLabel } from "../../../../model/http/route.ts";
+import { accessKeys, getRouteLabel } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
@@ -40,7 +40,21 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   return [
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
+    ...(check.isRollback === true && check.service ? listRemovedAccessChecks(check.service.spec, spec) : []),
   ];
+}
+
+/** A user who aborts a release may not expect that the rollback also reverts the labels that protect a route. */
+function listRemovedAccessChecks(before: Pick<ServiceSpec, "Labels">, after: ServiceSpec): readonly string[] {
+  return getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
+    accessKeys
+      .map((key) => getRouteLabel(name, key))
+      .filter((label) => before.Labels[label] !== undefined && after.Labels[label] === undefined)
+      .map(
+        (label) =>
+          `the rollback removes the label ${label}, which restricted access to ${hosts[0]}: add the label again if the route needs it`,
+      ),
+  );
 }
 
 /** Turns a conflict into a notice without a fix, because the deploy may be about to update or remove the other service. */
