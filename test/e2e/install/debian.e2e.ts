@@ -209,6 +209,7 @@ async function unitStates(): Promise<string[]> {
 /** Returns the engine's containers and networks, and the kernel's interfaces, routes and firewall rules. */
 function engineState(): Promise<string> {
   const engine = "docker ps --all --quiet; docker network ls --format '{{.Name}} {{.Driver}}'";
-  const kernel = "ls /sys/class/net; ip rule; ip route; nft list tables; iptables --list-rules";
+  // The kernel marks the route of docker0 as "linkdown" only some time after the last container has exited.
+  const kernel = "ls /sys/class/net; ip rule; ip route | sed 's/ linkdown//'; nft list tables; iptables --list-rules";
   return machine.sh(`${engine}; ${kernel}`);
 }
