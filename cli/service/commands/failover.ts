@@ -71,8 +71,13 @@ export const nodeFailover = command({
 async function failOver(context: Context, replicas: readonly StandbyStatus[], options: Options): Promise<number> {
   const { terminal } = context;
   const usable = replicas.filter(({ Copy }) => Copy !== undefined);
-  for (const status of replicas)
+  for (const status of replicas) {
     (status.Copy === undefined ? terminal.warn : terminal.print)(`${escapeLine(describeFailover(status))}\n`);
+    if (status.Copy !== undefined && status.Error !== undefined)
+      terminal.warn(
+        `Warning: ${escapeLine(`the standby copy of ${status.ServiceName} has a problem: ${status.Error}`)}\n`,
+      );
+  }
   let exitCode = Number(usable.length < replicas.length);
   if (options["dry-run"] === true) return exitCode;
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);

@@ -94,6 +94,7 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
       Error: expect.stringContaining("volume db_data is now empty"),
       Copy: { CapturedAt: Copy?.CapturedAt },
     });
+    expect((await cli("service", "failover", "--dry-run", "db")).stderr).toContain("volume db_data is now empty");
     fs.rmdirSync(data);
     fs.renameSync(`${data}.away`, data);
   });
