@@ -8,7 +8,7 @@ export function describeStandby(status: StandbyStatus): string {
   if (Target === undefined) return error ?? "no node has been selected yet";
   const withoutCopy =
     IsSourceLost && error !== undefined
-      ? `the copy on ${Target.Hostname} cannot be used`
+      ? `${Target.Hostname} has no usable copy`
       : `the first copy to ${Target.Hostname} is not complete`;
   const parts = [
     Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,

@@ -1,6 +1,7 @@
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume } from "../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isOutdatedCopy } from "../../model/volume/mark.ts";
@@ -55,18 +56,32 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   return `if the data is permanently lost, ${fixes.join(", or ")}`;
 }
 
-function listStandbyFixes(view: View, { names, serviceName, slotFlag }: LostData): readonly string[] {
+function listStandbyFixes(view: View, lost: LostData): readonly string[] {
+  const { names, hostname, serviceName, labels, slotFlag } = lost;
   const standbys = [...view.standbys()].filter(
     (standby) =>
       isComplete(standby) &&
       view.node(standby.to) !== undefined &&
-      view.service(standby.serviceId)?.spec.Name === serviceName &&
       names.some((name) => standby.volumes.includes(name)),
   );
-  if (standbys.length === 0) return [];
-  const failover = `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
-  const isUsable = standbys.some(({ volumes }) => names.every((name) => volumes.includes(name)));
-  return [isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`];
+  const own = standbys.filter(({ serviceId }) => view.service(serviceId)?.spec.Name === serviceName);
+  if (own.length > 0) {
+    const failover = formatFailoverHint(serviceName, slotFlag);
+    const isUsable = own.some(({ volumes }) => names.every((name) => volumes.includes(name)));
+    return [isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`];
+  }
+  // After a rename, the copy belongs to the service with the old name. Services of other stacks must stay hidden.
+  return standbys.flatMap(({ serviceId, slot, stack, from }) => {
+    const owner = view.service(serviceId);
+    const isSameData = names.some((name) => view.volume(volumeId(from, name))?.hostname === hostname);
+    return owner !== undefined && owner.removedAt === undefined && stack === labels[stackLabel] && isSameData
+      ? [formatFailoverHint(owner.spec.Name, formatSlotFlag(owner, slot))]
+      : [];
+  });
+}
+
+function formatFailoverHint(serviceName: string, slotFlag: string): string {
+  return `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
 }
 
 /** A failover needs the service to have the same volumes as its standby copy. */

@@ -129,6 +129,17 @@ test("advises a rollback instead of empty volumes when an update has added a vol
   expect(() => cluster.start(id)).toThrow("skein service rollback db");
 });
 
+test("advises a failover instead of empty volumes when the service is deployed under a new name during the outage", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  cluster.setStatus("w1", "down");
+  cluster.run({ kind: "createService", spec: serviceSpec("pg", ["volume=data:/data", "volume+=wal:/wal"]) });
+  cluster.wait(minuteMs);
+  const problem = findProblems(cluster.state, cluster.leader.now).find(({ title }) => title === "pg is not running");
+  expect(problem?.cause).toContain("skein service failover db");
+  expect(problem?.cause).not.toContain("volume forget");
+});
+
 test("lets a service that was removed and deployed again during an outage use its copy", () => {
   const cluster = createCluster();
   cluster.refresh();
