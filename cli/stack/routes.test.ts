@@ -2,9 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { getCompletions } from "../../client/compose/schema/completion.ts";
-import { nodeStatus } from "../../manager/plan/scenario/leader.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -14,12 +12,7 @@ let cluster: Cluster;
 let directory: string;
 beforeEach(async () => {
   cluster = await Cluster.start();
-  const { description } = cluster.world.state.node(asId("m1")) ?? {};
-  if (description !== undefined)
-    cluster.world.observe({
-      ...nodeStatus(asId("m1"), "ready"),
-      description: { ...description, proxy: {}, hasRouteOptions: true },
-    });
+  cluster.enableProxy();
   directory = mkdtempSync(join(tmpdir(), "skein-routes-"));
 });
 afterEach(async () => {

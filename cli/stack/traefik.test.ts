@@ -2,8 +2,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
-import { nodeStatus } from "../../manager/plan/scenario/leader.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -11,12 +9,7 @@ let cluster: Cluster;
 let directory: string;
 beforeEach(async () => {
   cluster = await Cluster.start();
-  const { description } = cluster.world.state.node(asId("m1")) ?? {};
-  if (description !== undefined)
-    cluster.world.observe({
-      ...nodeStatus(asId("m1"), "ready"),
-      description: { ...description, proxy: {}, hasRouteOptions: true },
-    });
+  cluster.enableProxy();
   directory = mkdtempSync(join(tmpdir(), "skein-traefik-"));
 });
 afterEach(async () => {

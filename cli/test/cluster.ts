@@ -1,8 +1,10 @@
 import { execFile } from "node:child_process";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
+import { asId } from "../../base/id.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
-import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
+import { nodeStatus, type TestLeader } from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -48,6 +50,16 @@ export class Cluster {
 
   stop(): Promise<void> {
     return this.#endpoint.stop();
+  }
+
+  /** Lets the manager report a running proxy that supports route options. */
+  enableProxy(): void {
+    const id = asId<"node">("m1");
+    const description = assertPresent(this.world.state.node(id)?.description, "the manager's description");
+    this.world.observe({
+      ...nodeStatus(id, "ready"),
+      description: { ...description, proxy: {}, hasRouteOptions: true },
+    });
   }
 
   /** Starts all tasks and finishes all updates. */

@@ -148,14 +148,14 @@ function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
     if (draft.volumeReport(previous.id) === undefined) storeInferredCopies(draft, draft.services(), now, previous);
   }
   for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
-  dropDisprovedCopies(draft, id);
+  dropNeverCreatedCopies(draft, id);
 }
 
 /**
  * Drops the records of volumes that a task might have created just before its host left, if the host has rejoined with
  * a new node ID and does not have them.
  */
-function dropDisprovedCopies(draft: Draft, id: NodeId): void {
+function dropNeverCreatedCopies(draft: Draft, id: NodeId): void {
   const report = draft.volumeReport(id);
   if (report === undefined || report.isPartial === true || report.isFromBackup === true) return;
   for (const copy of [...draft.volumes()]) {

@@ -167,10 +167,9 @@ export function isUsedByService(view: View, copy: Volume): boolean {
     if (configs.length === 0) return false;
     const places = [
       ...Object.entries(service.homes ?? {}).map(([slot, nodeId]) => ({ slot: Number(slot), nodeId })),
-      ...[...view.tasksOfService(service.id)].map(({ slot, movedTo, nodeId, homeId, status }) => ({
+      ...[...view.tasksOfService(service.id)].map(({ slot, movedTo, nodeId, status }) => ({
         slot,
-        // Rejected tasks can push the last task that ran out of the task history.
-        nodeId: movedTo ?? (status.runningAt === undefined ? homeId : nodeId),
+        nodeId: movedTo ?? (status.runningAt === undefined ? undefined : nodeId),
       })),
     ];
     return places.some(

@@ -37,7 +37,7 @@ interface StandbyRecord {
   /** The labels of each volume, by volume name. */
   readonly labels: Readonly<Record<string, Labels>>;
   /** The result of `measure` for each volume. Older versions did not record it. */
-  readonly sizes?: Readonly<Record<string, string>>;
+  readonly sizes?: Readonly<Record<string, VolumeSize>>;
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
   readonly spareCaptureId?: string;
   /** Set while the current generation's directories may be in the service's volumes. */
@@ -114,7 +114,7 @@ export class StandbyTarget {
     const emptyNames: string[] = [];
     for (const name of names) if (await isEmpty(getSubdirectory(storage, generation, name))) emptyNames.push(name);
     await rejectEmptySource(storage, previous, { names, emptyNames });
-    const sizes: Record<string, string> = {};
+    const sizes: Record<string, VolumeSize> = {};
     for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
     await flushVolume(storage, signal);
     const spare = previous && { spareCaptureId: previous.captureId };
@@ -244,10 +244,19 @@ async function rejectEmptySource(
     throw precondition(`volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`);
 }
 
+interface VolumeSize {
+  readonly files: number;
+  readonly bytes: number;
+}
+
 /** Uses no inode numbers or times, because these change if Docker's data directory is copied to another disk. */
-async function measure(directory: VolumeDirectory, signal: AbortSignal): Promise<string> {
+async function measure(directory: VolumeDirectory, signal: AbortSignal): Promise<VolumeSize> {
   const { entryCount, bytes } = await listVolumeFiles(directory, { isLive: false, signal });
-  return `${entryCount - 1} files with ${bytes} bytes`;
+  return { files: entryCount - 1, bytes };
+}
+
+function formatSize({ files, bytes }: VolumeSize): string {
+  return `${files} files with ${bytes} bytes`;
 }
 
 /** Detects files that were deleted from the current generation or truncated, for example to free disk space. */
@@ -260,7 +269,8 @@ async function findDamage(
   const directory = getSubdirectory(storage, current, name);
   if (!(await exists(directory))) return "its directory is missing";
   const [expected, found] = [sizes?.[name], await measure(directory, signal)];
-  return expected === undefined || found === expected ? undefined : `${found} instead of ${expected}`;
+  if (expected === undefined || (found.files === expected.files && found.bytes === expected.bytes)) return undefined;
+  return `${formatSize(found)} instead of ${formatSize(expected)}`;
 }
 
 async function isEmpty(directory: string): Promise<boolean> {
