@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
-import { nodeStatus, type TestLeader } from "../../manager/plan/scenario/leader.ts";
+import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -57,7 +57,10 @@ export class Cluster {
     const id = asId<"node">("m1");
     const description = assertPresent(this.world.state.node(id)?.description, "the manager's description");
     this.world.observe({
-      ...nodeStatus(id, "ready"),
+      kind: "nodeStatus",
+      nodeId: id,
+      state: "ready",
+      message: "",
       description: { ...description, proxy: {}, hasRouteOptions: true },
     });
   }
