@@ -15,6 +15,7 @@ import {
   maxControlBytes,
   readControlFrame,
 } from "./channel-frames.ts";
+import { requireChannelSupport } from "./compat/channel.ts";
 import { countStreamedBytes } from "./streamed-bytes.ts";
 import { withTimeout } from "./with-timeout.ts";
 
@@ -33,10 +34,7 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
   } catch (error) {
     const cause: NodeJS.ErrnoException | null = socket.errored;
     socket.destroy();
-    if (cause?.code === "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL") {
-      const reason = "the leader runs an older version of Skein that cannot connect nodes: upgrade the managers";
-      throw new SkeinError("NOT_IMPLEMENTED", { reason });
-    }
+    requireChannelSupport(cause);
     throw error instanceof SkeinError || signal.aborted ? error : createDisconnectedError(error);
   }
 }

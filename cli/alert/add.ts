@@ -1,5 +1,5 @@
-import { CliError } from "../../client/error.ts";
-import type { Alert, ServiceCreateResponse } from "../../model/api/responses.ts";
+import { requireAlertLogs } from "../../client/compat/responses.ts";
+import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 
@@ -25,10 +25,7 @@ export const add = command({
     const { ID, Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/alerts", { body });
     for (const warning of Warnings ?? []) terminal.warn(`${warning}\n`);
     terminal.printLine(ID);
-    if (values.logs !== true) return 0;
-    const alerts = await api.get<readonly Alert[]>("/skein/v1/alerts");
-    if (alerts.some((alert) => alert.ID === ID && alert.Logs !== true))
-      throw new CliError("the webhook was added without --logs, because the leader runs an older version of Skein");
+    if (values.logs === true) await requireAlertLogs(api, ID);
     return 0;
   },
 });

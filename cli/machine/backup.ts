@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { getErrorMessage } from "../../base/error.ts";
 import { CliError } from "../../client/error.ts";
-import { runJob } from "./install.ts";
 import type { Member } from "./members.ts";
 import { scripts } from "./scripts.ts";
 import type { Session } from "./session.ts";
@@ -29,16 +28,6 @@ export async function downloadBackup(session: Session, { host }: Member, options
   if (options.recipient === undefined) session.log(`The backup can be restored only with this key: ${key}`);
 }
 
-/** Archives the state directory of a manager whose version has no backup API. skeind is suspended during the copy. */
-export async function copyStateDirectory(session: Session, { host, name }: Member): Promise<void> {
-  const file = `state-${formatTimestamp(session)}.tar.gz`;
-  session.log(
-    `${name}: suspending skeind briefly to copy its state directory, because this version of skeind has no backup command`,
-  );
-  await runJob(host, scripts.copyState, [file]);
-  session.log(`Saved the cluster state to /var/backups/skein/${file} on ${name}`);
-}
-
-function formatTimestamp({ now }: Session): string {
+export function formatTimestamp({ now }: Session): string {
   return new Date(now()).toISOString().replace(/[-:]|\.\d+/g, "");
 }

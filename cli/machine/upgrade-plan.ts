@@ -6,6 +6,7 @@ import {
   prefixProblemsWithHostName,
 } from "./checks.ts";
 import { describeHealthProblem, isManager } from "./cluster.ts";
+import { checkSnapshotIsReadable } from "./compat/upgrade.ts";
 import type { Machine } from "./facts.ts";
 import type { Member } from "./members.ts";
 import { describePackage, type PackageCatalog, shortenBuild } from "./package.ts";
@@ -122,9 +123,6 @@ export function checkRollback({ facts }: Machine): readonly string[] {
   return prefixProblemsWithHostName(name, [
     facts.previousBuild === "" &&
       `the host has no previous package, because \`skein machine upgrade\` has not upgraded it. Pass --skip ${name}, or upgrade to the older package with --package`,
-    facts.isPreviousLegacy &&
-      facts.hasLargeSnapshot &&
-      facts.previousBuild !== facts.build &&
-      "the previous build cannot read this manager's Raft snapshot, which is larger than 256 KiB. Keep the installed build",
+    checkSnapshotIsReadable(facts),
   ]);
 }

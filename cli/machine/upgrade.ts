@@ -1,9 +1,10 @@
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { SshAddress } from "../ssh/address.ts";
-import { type BackupOptions, copyStateDirectory, downloadBackup } from "./backup.ts";
+import { type BackupOptions, downloadBackup } from "./backup.ts";
 import { throwIfProblems } from "./checks.ts";
 import { addLabels, isManager, listNodes, sshLabel } from "./cluster.ts";
+import { copyStateDirectory, findManagerWithoutBackupApi } from "./compat/upgrade.ts";
 import { inspectHost, inspectHosts, type Machine, readStatus } from "./facts.ts";
 import { runJob, uploadPackage } from "./install.ts";
 import { type Lock, withLock } from "./lock.ts";
@@ -148,9 +149,7 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
 
 async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
   const { session, backup } = rollout.request;
-  // Use the backup API only if every manager supports it, because backups are created by the leader and any manager can
-  // become the leader. Otherwise, copy the state directory of a manager that lacks the API.
-  const legacyManager = managers.find(({ facts }) => facts.isLegacy);
+  const legacyManager = findManagerWithoutBackupApi(managers);
   if (legacyManager !== undefined)
     return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
   if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");

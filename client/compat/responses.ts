@@ -1,6 +1,8 @@
+import type { Alert } from "../../model/api/responses.ts";
 import type { AccessLogLine } from "../../model/api/route-responses.ts";
 import type { ServiceMove } from "../../model/api/volume-responses.ts";
 import type { BackupCondition, BackupList, BackupStatus, BackupSummary } from "../../model/backup/api.ts";
+import type { Api } from "../api/api.ts";
 import { CliError } from "../error.ts";
 
 /* Fallbacks for older managers that omit a field of a response, or ignore a field of a request. */
@@ -14,6 +16,13 @@ export function isLeaderlessMessage(reason: string): boolean {
 export function requireRestoreSource(requestedService: string | undefined, plannedService: string | undefined): void {
   if (requestedService !== undefined && plannedService !== requestedService)
     throw new CliError("the managers do not support --from: upgrade Skein on the managers");
+}
+
+/** An older leader ignores the `Logs` field when it adds a webhook, so this function reads the webhook back. */
+export async function requireAlertLogs(api: Api, id: string): Promise<void> {
+  const alerts = await api.get<readonly Alert[]>("/skein/v1/alerts");
+  if (alerts.some(({ ID, Logs }) => ID === id && Logs !== true))
+    throw new CliError("the webhook was added without --logs, because the leader runs an older version of Skein");
 }
 
 /**

@@ -74,7 +74,11 @@ export async function listStandbys(api: Api): Promise<readonly StandbyStatus[]> 
 
 /** Whether the request failed because a manager runs a version without that route. */
 export function isUnknownRoute(error: unknown): boolean {
-  return error instanceof ApiError && error.reason === "page not found";
+  return error instanceof ApiError && isUnknownRouteMessage(error.reason);
+}
+
+export function isUnknownRouteMessage(message: string): boolean {
+  return message === "page not found";
 }
 
 /** Older versions respond to an unknown route with 403 if the caller is not an admin. */

@@ -1,5 +1,6 @@
 import type { NetworkId } from "../../base/id.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
+import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
@@ -148,19 +149,13 @@ function getTraits(
   ];
 }
 
-/**
- * Builds an index from the task template, and ignores errors. An older version may have stored an invalid spec, and
- * such a spec must not prevent a Raft entry from being applied.
- */
+/** Builds an index from the task templates that can still run. */
 function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): IndexKeyGetter<Service> {
-  return (service) => {
-    try {
-      if (service.removedAt !== undefined) return undefined;
-      return [...new Set(listActiveSpecs(service).flatMap((spec) => keysOf(spec.TaskTemplate) ?? []))];
-    } catch {
-      return undefined;
-    }
-  };
+  const listKeys = (service: Service): readonly string[] => [
+    ...new Set(listActiveSpecs(service).flatMap((spec) => keysOf(spec.TaskTemplate) ?? [])),
+  ];
+  return (service) =>
+    tolerateInvalidSpec(() => (service.removedAt === undefined ? listKeys(service) : undefined), undefined);
 }
 
 function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): IndexKeyGetter<Service> {

@@ -38,19 +38,24 @@ export function newlyExceedsLimit(maxBytes: number, bytes: number, storedBytes: 
 }
 
 /**
- * Compares two specs, and treats them as different if the comparison throws. An older version may have stored an
- * invalid spec.
+ * Returns the result of `read`, or `fallback` if `read` throws. An older version may have stored an invalid spec. Such
+ * a spec must not prevent a Raft entry from being applied, or a user from replacing the spec.
  */
+export function tolerateInvalidSpec<Result>(read: () => Result, fallback: Result): Result {
+  try {
+    return read();
+  } catch {
+    return fallback;
+  }
+}
+
+/** Compares two specs, and treats an invalid stored spec as different. */
 export function compareSpecsSafely(
   isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean,
   before: ServiceSpec,
   after: ServiceSpec,
-) {
-  try {
-    return isAlike(before, after);
-  } catch {
-    return false;
-  }
+): boolean {
+  return tolerateInvalidSpec(() => isAlike(before, after), false);
 }
 
 /**

@@ -31,6 +31,14 @@ export function canReattach(task: Task): boolean {
 }
 
 /**
+ * Whether the attachment of a container that cannot reattach may be deleted. That attachment is the only record of the
+ * container's ports.
+ */
+export function hasNoPortsToLose(service: Service | undefined): boolean {
+  return service?.standalone?.bindings.length === 0;
+}
+
+/**
  * Returns the ports for the field that a leader with an older version reads. Omits ports with a specific HostIp,
  * because such a leader would publish them on all addresses.
  */

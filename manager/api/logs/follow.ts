@@ -6,6 +6,7 @@ import { getField } from "../../../base/json.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
+import { explainOlderLeaderResponse } from "../compat/log-stream.ts";
 import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert/log.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { chunkByLines } from "../http/streams.ts";
@@ -18,7 +19,6 @@ import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } 
  */
 const heartbeatTimeoutMs = 8_000;
 const reconnectDelayMs = 500;
-const olderLeaderReason = "the new leader runs an older version of Skein";
 /** Errors that mean that this node is no longer a manager. */
 const permanentErrors: readonly ErrorCode[] = ["NOT_MANAGER", "WORKER_ONLY", "NOT_IN_SWARM"];
 
@@ -56,6 +56,13 @@ async function connect(context: LocalContext, call: Call): Promise<Connection> {
   const closed = new AbortController();
   const response = await context.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
   return { response, close: () => closed.abort() };
+}
+
+/** Reads the message of an error response. A successful response may never end, so it is closed instead. */
+async function readErrorMessage({ response, close }: Connection): Promise<unknown> {
+  if (response.status !== 200) return getField(JSON.parse((await readBody(response)).toString("utf8")), "message");
+  close();
+  return undefined;
 }
 
 /**
@@ -141,12 +148,9 @@ class ResumableLogStream {
         const connection = await connect(context, request);
         const { response } = connection;
         if (response.headers[recordsHeader] !== undefined) return connection;
-        if (response.status === 200) {
-          connection.close();
-          return olderLeaderReason;
-        }
-        const message = getField(JSON.parse((await readBody(response)).toString("utf8")), "message");
-        if (message === "page not found") return olderLeaderReason;
+        const message = await readErrorMessage(connection);
+        const olderLeaderReason = explainOlderLeaderResponse(response.status, message);
+        if (olderLeaderReason !== undefined) return olderLeaderReason;
         if (response.status < 500) return String(message);
       } catch (error) {
         if (error instanceof SkeinError && (error.http < 500 || permanentErrors.includes(error.code)))

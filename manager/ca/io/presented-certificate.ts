@@ -2,8 +2,9 @@ import { createHash, X509Certificate } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { CertificateRecord } from "../../../model/node/node.ts";
+import { wasIssuedWithoutRecord } from "../compat/certificate-record.ts";
 import { type Identity, parseIdentity } from "../identity.ts";
-import { getSigningTime, type Validity } from "../renewal.ts";
+import type { Validity } from "../renewal.ts";
 
 /**
  * The maximum length of a certificate chain. The limit is high enough for a certificate signed by a known root CA, and
@@ -52,10 +53,7 @@ export function verifyPresentedCertificate(
     isFormer: !isIssuedByAnyRoot(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
-      // Also accept a certificate that is newer than the stored record. A leader that runs an older version issues
-      // certificates without recording them.
-      const isNewerThanRecord = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
-      if (!isNewerThanRecord || !isIssuedByAnyRoot(current))
+      if (!wasIssuedWithoutRecord(leaf.validFromDate.getTime(), record) || !isIssuedByAnyRoot(current))
         throw createRejectedError("a newer certificate has been issued to this node");
     },
   };

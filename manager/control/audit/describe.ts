@@ -4,6 +4,7 @@ import type { Grant } from "../../../model/cluster/access.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
 import { encryptionLabels } from "../../../model/network/encryption.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeSpec } from "../../../model/node/node.ts";
@@ -69,13 +70,7 @@ export function describeJoinToken({ lifetimeMs, labels }: Command & { kind: "cre
 
 function describeSpecChanges(before: ServiceSpec | undefined, after: ServiceSpec): readonly string[] {
   if (before === undefined) return [`image ${after.TaskTemplate.ContainerSpec.Image}`];
-  try {
-    return describeChanges(before, after);
-  } catch {
-    // An older version may have stored an invalid spec, which cannot be described. Ignore the error, so that the user
-    // can still replace that spec.
-    return [];
-  }
+  return tolerateInvalidSpec(() => describeChanges(before, after), []);
 }
 
 /** Replaces network names with IDs, as in a stored service spec. */

@@ -2,6 +2,7 @@ import { invalid, notImplemented, precondition, SkeinError } from "../../../base
 import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { hasNoPortsToLose } from "../../../model/compat/standalone.ts";
 import { getVni, requestsEncryption } from "../../../model/network/encryption.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
@@ -65,9 +66,7 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // If an older version created the container, the stored attachment is the only record of the container's ports. In
-    // that case, delete the attachment only if the container has no ports.
-    const isSafeToDelete = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
+    const isSafeToDelete = isReleasable(draft, task) || hasNoPortsToLose(owner);
     if (isStoppedContainer(owner, task) && isSafeToDelete) releaseContainer(draft, task);
   }
   const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);

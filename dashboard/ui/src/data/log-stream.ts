@@ -1,8 +1,8 @@
 import { concatBytes } from "../../../../base/bytes.ts";
 import { LogFrameDecoder } from "../../../../base/docker/log-frames.ts";
 import { dropLinesAfter } from "../../../../client/compat/responses.ts";
-import { ApiResponseError, toResponseError } from "./api.ts";
-import { getAuthHeaders } from "./session.ts";
+import { toResponseError } from "./api.ts";
+import { requestLogs } from "./compat/log-request.ts";
 
 export interface LogLine {
   readonly key: number;
@@ -70,23 +70,6 @@ export async function* readLogs(query: LogQuery, signal: AbortSignal): AsyncGene
   for (let part = await reader.read(); !part.done; part = await reader.read()) yield toLines(decode(part.value));
   // The last line of a terminal's output may have no line break.
   if (!hasFrames) yield toLines(decode(Uint8Array.of(10)).filter(({ text }) => text !== ""));
-}
-
-/** Uses Docker's route whenever that route is sufficient, because older managers have no other route. */
-async function requestLogs(query: LogQuery, params: URLSearchParams, signal: AbortSignal): Promise<Response> {
-  const { path, service = "", search = "", includesRemoved = false } = query;
-  const request = (url: string): Promise<Response> => fetch(`/api${url}`, { signal, headers: getAuthHeaders() });
-  const needsSkeinRoute = includesRemoved || path.startsWith("/stacks/");
-  if (needsSkeinRoute || search !== "") {
-    const more = { services: service, grep: search, "ignore-case": "1", all: String(includesRemoved) };
-    const response = await request(`/skein/v1${path}/logs?${params}&${new URLSearchParams(more)}`);
-    if (response.ok) return response;
-    const error = await toResponseError(response);
-    if (error.message !== "page not found") throw error;
-    if (needsSkeinRoute)
-      throw new ApiResponseError(404, "A manager runs an older version of Skein, which cannot read these logs.");
-  }
-  return request(`${path}/logs?${params}`);
 }
 
 export function compareByTime(left: Pick<LogLine, "at">, right: Pick<LogLine, "at">): number {

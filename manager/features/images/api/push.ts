@@ -3,7 +3,6 @@ import type { NodeId } from "../../../../base/id.ts";
 import { getContentDigest } from "../../../../base/io/digest.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { hasCapability } from "../../../../model/compat/capabilities.ts";
 import type { PushImageResponse } from "../../../../model/image/api.ts";
 import {
   getRequiredImageCopyCount,
@@ -15,6 +14,7 @@ import { getImageOwner } from "../../../../model/image/lookup.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
+import { listOlderManagerWarnings } from "../compat/warnings.ts";
 import { convertPlatform } from "./convert.ts";
 import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage } from "./manifest.ts";
@@ -68,14 +68,7 @@ export function listPushWarnings(view: View, name: string, [first, ...others]: r
       `only node ${getNodeName(view, first)} has image ${name}, because ${cause}; a second copy is made when a node becomes available`,
     );
   }
-  const outdatedManager = nodes.find((node) => node.manager !== undefined && !hasCapability(node, "imageStore"));
-  if (outdatedManager !== undefined) {
-    const effect = "nodes cannot pull pushed images while that manager is the leader";
-    warnings.push(
-      `manager ${getNodeName(view, outdatedManager.id)} runs an older version of Skein, so ${effect}: upgrade the manager`,
-    );
-  }
-  return warnings;
+  return [...warnings, ...listOlderManagerWarnings(view)];
 }
 
 function getPrivilegeFields({ role, privileged }: Caller): { readonly isUnprivileged?: true } {

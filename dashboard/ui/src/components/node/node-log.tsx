@@ -1,4 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import { isUnknownRouteMessage } from "../../../../../client/compat/routes.ts";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { NodeLogResponse } from "../../../../../model/api/log-responses.ts";
 import { usePermission } from "../../data/permission.ts";
@@ -36,7 +37,9 @@ function NodeLogLines({ node, version }: { readonly node: LiveNode; readonly ver
     <div className="log-tail node-log">
       {error !== "" && (
         <p className="error" role="alert">
-          {error === "page not found" ? "A manager runs an older version of Skein, which cannot read this log." : error}
+          {isUnknownRouteMessage(error)
+            ? "A manager runs an older version of Skein, which cannot read this log."
+            : error}
         </p>
       )}
       {data !== undefined && (
