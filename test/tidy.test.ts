@@ -76,25 +76,51 @@ test.each(["manager", "worker"])("a feature in %s/features is imported only by i
   expect(wrong).toEqual([]);
 });
 
+/** The core files that read a feature's labels or rows from model/, grouped by the reason why they use no hook. */
+const featureExceptions = [
+  // The types of all reads derive from the list of tables, so that list cannot be assembled at run time.
+  "manager/store/feature-tables.ts",
+
+  // Access is denied by default. These files must cover every table and label, even if a feature forgot its hook.
+  "manager/authz/rbac/redact-messages.ts",
+  "manager/authz/rbac/service-effects.ts",
+  "manager/authz/rbac/service-spec.ts",
+  "manager/authz/rbac/visible-view.ts",
+
+  // The autoscaler stores its result in the spec's replica count, so all code that replaces a spec must keep that
+  // count. The planner's automatic rollback is such code, and the planner depends only on rows, not on the registry.
+  "manager/control/service/revision.ts",
+  "manager/control/service/service.ts",
+  "manager/plan/apply-actions.ts",
+  // Autoscaling commands skip the size limits, so the limits apply to the autoscaler's maximum in advance.
+  "manager/control/size-limits.ts",
+
+  // The serving spec keeps its own backup labels. `getServingService` in model/ applies the other half of that rule.
+  "manager/control/service/held-update.ts",
+
+  // The planner stores advice about lost data in a task's status, and that advice depends on backups and standby copies.
+  "manager/volume/hints.ts",
+  // Several features share these rules about volume data, and features cannot import each other.
+  "manager/operations/slots.ts",
+  "manager/volume/move-checks.ts",
+  // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
+  "manager/volume/anonymous-volumes.ts",
+
+  "manager/api/overview/update-problem.ts", // One warning covers a rollback and the skipped image of a followed tag.
+  "manager/authz/rbac/own-data.ts", // Checks the repository of a restore.
+  "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
+  "manager/plan/outage.ts", // An outage report names the standby copy.
+];
+
 test("the orchestrator's code names no optional feature, except in the listed files", () => {
-  const core = /^(scheduler|manager\/(store|plan|assign|control|io|api))\//;
+  const core = /^(scheduler|manager(?!\/features\/))\//;
   // A backup of the cluster state is part of the core.
   const featureNames =
     /model\/(backup|labels\/features)\/|backup(Run|Target|Schedule|Job)|restic|acme|\bstandbys?\(|\/standby|autoscal(?!eStatus")|\.follow\?|service\/follow|\balerts\(/i;
   const found = files.filter(
     ({ file, text }) => core.test(file) && !isTest(file) && featureNames.test(withoutComments(text)),
   );
-  expect(found.map(({ file }) => file).sort()).toEqual([
-    "manager/api/overview/update-problem.ts", // One warning covers a rollback and the skipped image of a followed tag.
-    "manager/control/service/held-update.ts", // Edits of backup labels also apply to the serving spec.
-    "manager/control/service/revision.ts", // A rollback keeps the autoscaler's replica count.
-    "manager/control/service/service.ts", // So does an update.
-    "manager/control/size-limits.ts", // The limit applies to the autoscaler's maximum.
-    "manager/plan/apply-actions.ts", // An automatic rollback keeps the autoscaler's replica count.
-    "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
-    "manager/plan/outage.ts", // An outage report names the standby copy.
-    "manager/store/feature-tables.ts",
-  ]);
+  expect(found.map(({ file }) => file).sort()).toEqual(featureExceptions.toSorted());
 });
 
 test("the pure code of a manager feature imports no values from code with side effects", () => {
@@ -177,6 +203,21 @@ test("controllers use no timers other than their injected clock", () => {
   const timers = /\bset(Timeout|Interval|Immediate)\(|AbortSignal\.timeout|\bDate\.now|io\/(wait|with-timeout)\.ts/;
   const wrong = controllers.filter(({ file, text }) => file !== "manager/io/leader/leader.ts" && timers.test(text));
   expect(wrong.map(({ file }) => file)).toEqual([]);
+});
+
+test("periodic work on a manager is a controller, except in the listed files", () => {
+  const found = files.filter(
+    ({ file, text }) =>
+      file.startsWith("manager/") && !isTest(file) && /\b(setInterval|repeat)\(/.test(text.replaceAll(".repeat(", "")),
+  );
+  expect(found.map(({ file }) => file).sort()).toEqual([
+    "manager/features/monitoring/io/quorum-alerts.ts", // Runs on every manager, and reports that there is no leader.
+    "manager/io/dispatcher/drains.ts", // A drain delays the assignments that the sessions send.
+    "manager/io/dispatcher/proxy-drains.ts", // The same applies to the drains of HTTP proxies.
+    "manager/io/leader/leader.ts", // Checks Raft members for full disks, which can prevent controllers from starting.
+    "manager/io/leader/loop.ts", // Detects that the process was stalled, so that the stall expires no leases.
+    "manager/io/logs/log-follower.ts", // Belongs to one client's request.
+  ]);
 });
 
 test("raft-ts has no dependency on Skein", () => {
