@@ -4,6 +4,8 @@ import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
+import { describeKeptAccess, keepAccessRestrictions } from "../../model/http/kept-access.ts";
+import { parseRoutes } from "../../model/http/route.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";
@@ -221,7 +223,11 @@ function rollBack(
 ): void {
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
-  const target = keepCurrentReplicas(previousSpec, service);
+  const { labels, keptLabels } = keepAccessRestrictions(previousSpec.Labels, service.spec.Labels);
+  const target = keepCurrentReplicas(
+    keptLabels.length === 0 ? previousSpec : { ...previousSpec, Labels: labels },
+    service,
+  );
   const failedService = { ...service, updateStatus: paused };
   const { number: revision, failure = { cause: message } } = getCurrentRevision(failedService);
   const obstacle = findRollbackObstacle(draft, target, service);
@@ -243,11 +249,12 @@ function rollBack(
       image: service.spec.TaskTemplate.ContainerSpec.Image,
       ...(paused.hold && { stage: isCanaryPhase(paused.hold) ? "canary" : "release" }),
       restoredSpecVersion: previousSpecVersion,
+      ...(keptLabels.length > 0 && { keptLabels }),
     },
     updateStatus: {
       state: "rollback_started",
       startedAt: now,
-      message,
+      message: keptLabels.length === 0 ? message : `${message}; ${describeKeptAccess(keptLabels)}`,
       ...(isHeld(service) && { failedHold: service.updateStatus.hold }),
     },
   };
@@ -260,6 +267,8 @@ function rollBack(
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: ConfiguredService): string | undefined {
   try {
+    // A route that `keepAccessRestrictions` has added can exceed the number of routes that a service may have.
+    if (spec.Labels !== service.previousSpec?.Labels) parseRoutes(spec.Labels);
     resolveSpec(draft, spec, service);
     return findBlockingConflict(draft, spec, service);
   } catch (error) {

@@ -18,6 +18,8 @@ export interface AutomaticRollback extends UpdateFailure {
   /** Set if the update failed before it replaced any replica. */
   readonly stage?: "release" | "canary";
   readonly restoredSpecVersion: number;
+  /** The labels that the rollback did not revert, because they restrict access to a route. */
+  readonly keptLabels?: readonly string[];
 }
 
 export function describeTaskFailure({ id, status }: Task): UpdateFailure {

@@ -1,5 +1,6 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
+import { describeKeptAccess, listKeptLabels } from "../../../model/http/kept-access.ts";
 import { isRolledBackImageSkipped } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
 
@@ -40,6 +41,8 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
   const { at, revision, image, stage, cause, taskId } = rollback;
   const { Name: name } = service.spec;
   const isSkipped = isRolledBackImageSkipped(service);
+  const keptLabels = listKeptLabels(service);
+  const kept = keptLabels.length === 0 ? "" : `; ${describeKeptAccess(keptLabels)}`;
   const hint = isSkipped ? ". This image will not be deployed again; push a new image" : "";
   return [
     {
@@ -51,7 +54,7 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
         stage === undefined
           ? `The update of ${name} failed and was rolled back`
           : `The ${stageNames[stage]} of ${name} failed, and the update was rolled back`,
-      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})${hint}`,
+      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})${kept}${hint}`,
       since: at,
       command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
       task: taskId,

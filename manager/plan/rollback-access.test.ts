@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { isLive } from "../../model/task/task.ts";
+import { findRollbackProblems } from "../api/overview/update-problem.ts";
+import { summarizeRoutes } from "../features/ingress/api/summary.ts";
+import { passwordFile, RouteScenario, route } from "./scenario/routes.ts";
+
+const restrictions = {
+  "skein.http.allow": "10.0.0.0/8",
+  "skein.http.auth": "secret:users",
+  "skein.http.forward-auth": "sso/",
+};
+const notice = `kept the access restrictions of the failed update: ${Object.keys(restrictions).join(", ")}`;
+
+function failUpdate(createOptions: string, updateOptions: string) {
+  const scenario = new RouteScenario();
+  const { world } = scenario;
+  const getService = () => assertPresent(world.state.serviceByName("web"), "web");
+  scenario.createFile("createSecret", "users", passwordFile);
+  scenario.run(`create sso ${route("sso.test", "tls=off")}`);
+  scenario.runAll(`create web onfail=rollback ${route("a.test", "tls=off")} ${createOptions}`.trim(), "work");
+  const { spec: original } = getService();
+  scenario.run(`update web image=web:2 ${updateOptions}`);
+  const task = [...world.state.tasks()].findLast(({ spec }) => spec.ContainerSpec.Image === "web:2");
+  const { id: taskId, nodeId = asId<"node">("m1") } = assertPresent(task, "a task of the update");
+  world.observe({
+    kind: "reports",
+    nodeId,
+    reports: [{ taskId, state: "rejected", timestamp: 0, message: "no image" }],
+  });
+  scenario.runAll("work", "wait 60000", "work", "wait 60000");
+  return { scenario, original, getService };
+}
+
+test.each([
+  ["task", ""],
+  ["release command", "skein.release=migrate"],
+  ["canary", "skein.canary=1 skein.canary.max-restarts=0"],
+])("keeps a route's new restrictions when a failed %s rolls the update back", (_, options) => {
+  const added = Object.entries(restrictions).map((entry) => entry.join("="));
+  const { scenario, original, getService } = failUpdate(
+    "",
+    `${added.join(" ")} skein.http.compress=true ${options}`.trim(),
+  );
+  const { world } = scenario;
+  const service = getService();
+  expect(service.spec).toEqual({ ...original, Labels: { ...original.Labels, ...restrictions } });
+  expect([...world.state.tasksOfService(service.id)].filter(isLive)).toMatchObject([
+    { spec: original.TaskTemplate, status: { state: "running" } },
+  ]);
+  expect(service.updateStatus).toMatchObject({ state: "rollback_completed", message: expect.stringContaining(notice) });
+  expect(findRollbackProblems(service)).toMatchObject([{ cause: expect.stringContaining(notice) }]);
+  expect(summarizeRoutes(world.state, [service], world.now)).toMatchObject([
+    { Status: "ready", Problems: [expect.stringContaining(notice)] },
+  ]);
+});
+
+test("pauses the update if the rollback would need more routes than a service can have", () => {
+  const routes = Array.from({ length: 31 }, (_, index) =>
+    ["host=a.test,b.test", "port=3000", "tls=off", `path=/${index}`].map((key) => `skein.http.r${index}.${key}`),
+  );
+  const { getService } = failUpdate(routes.flat().join(" "), "skein.http.r0.path=/admin skein.http.r0.allow=::1");
+  expect(getService().updateStatus).toMatchObject({
+    state: "paused",
+    message: expect.stringContaining("failed to roll back: a service can have at most 32 routes"),
+  });
+  expect(getService().spec.Labels["skein.http.r0.allow"]).toBe("::1");
+});

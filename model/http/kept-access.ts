@@ -1,0 +1,134 @@
+import { isInRange, parseIpRange } from "../../base/ip/range.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { getAutomaticRollback } from "../compat/services.ts";
+import type { Service } from "../service/service.ts";
+import { getCoveringWildcard } from "./claims.ts";
+import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes, routeKeys } from "./route.ts";
+
+/*
+ * An update's labels take effect at once, long before its tasks fail. An automatic rollback must therefore not revert
+ * the labels that restrict access: it would make a protected URL public, although no user has asked for that.
+ */
+
+export interface KeptAccess {
+  readonly labels: Labels;
+  /** The names of the `allow`, `auth` and `forward-auth` labels that differ from the previous spec. */
+  readonly keptLabels: readonly string[];
+}
+
+/** Returns the `previous` labels of a service, with the access restrictions of the `failed` update. */
+export function keepAccessRestrictions(previous: Labels, failed: Labels): KeptAccess {
+  const [restoredRoutes, failedRoutes] = [parseStoredRoutes(previous), parseStoredRoutes(failed)];
+  const labels = { ...previous };
+  for (const route of restoredRoutes) {
+    const successors = route.hosts.flatMap((host) => findServingRoute(failedRoutes, host, route.path) ?? []);
+    // If the update moved the route to another URL, the previous URL would serve the same application again.
+    if (successors.length < route.hosts.length)
+      successors.push(...failedRoutes.filter(({ name }) => name === route.name));
+    for (const successor of successors) restrict(labels, route.name, { labels: failed, route: successor });
+  }
+  // The rollback removes a new route such as "/admin", whose requests would then match a shorter prefix or a wildcard.
+  for (const route of failedRoutes.filter((each) => listAccessLabels(failed, each.name).length > 0)) {
+    const hostsByFallback = Map.groupBy(route.hosts, (host) => findServingRoute(restoredRoutes, host, route.path));
+    for (const [fallback, allHosts] of hostsByFallback) {
+      if (fallback === undefined) continue;
+      const hasSamePath = fallback.path.toLowerCase() === route.path.toLowerCase();
+      const hosts = allHosts.filter((host) => !(hasSamePath && fallback.hosts.includes(host)));
+      const source = { labels: failed, route };
+      if (hosts.length === 0 || isRestricted(labels, fallback.name, source)) continue;
+      // A copy with a longer path would strip more than the previous version of the application expects.
+      const name =
+        fallback.stripPath && fallback.path !== "/" ? fallback.name : addCopy(labels, fallback, { ...route, hosts });
+      restrict(labels, name, source);
+    }
+  }
+  const keptLabels = Object.keys(labels).filter(
+    (label) => labels[label] !== previous[label] && accessKeys.some((key) => label.endsWith(`.${key}`)),
+  );
+  return { labels, keptLabels: keptLabels.sort() };
+}
+
+/** Returns the labels that the service's last automatic rollback has kept, unless a user has removed them since. */
+export function listKeptLabels(service: Service): readonly string[] {
+  return (getAutomaticRollback(service)?.keptLabels ?? []).filter((label) => service.spec.Labels[label] !== undefined);
+}
+
+export function describeKeptAccess(keptLabels: readonly string[]): string {
+  return `the automatic rollback kept the access restrictions of the failed update: ${keptLabels.join(", ")}`;
+}
+
+interface LabeledRoute {
+  readonly labels: Labels;
+  readonly route: HttpRoute;
+}
+
+/** Selects a route as the proxy does: by the longest prefix, and by a wildcard only if no route of the host matches. */
+function findServingRoute(routes: readonly HttpRoute[], host: string, path: string): HttpRoute | undefined {
+  const requested = `${path.toLowerCase()}/`;
+  const matches = routes
+    .filter((route) => route.path === "/" || requested.startsWith(`${route.path.toLowerCase()}/`))
+    .sort((left, right) => right.path.length - left.path.length);
+  const findByHost = (name = ""): HttpRoute | undefined => matches.find(({ hosts }) => hosts.includes(name));
+  return findByHost(host) ?? findByHost(getCoveringWildcard(host));
+}
+
+function listAccessLabels(labels: Labels, name: string): readonly (readonly [(typeof accessKeys)[number], string])[] {
+  return accessKeys.flatMap((key) => {
+    const value = labels[getRouteLabel(name, key)];
+    return value === undefined ? [] : [[key, value] as const];
+  });
+}
+
+/** Returns the restrictions of `source` that the named route lacks. */
+function listMissingRestrictions(
+  labels: Labels,
+  name: string,
+  source: LabeledRoute,
+): ReturnType<typeof listAccessLabels> {
+  return listAccessLabels(source.labels, source.route.name).filter(([key, value]) => {
+    const own = labels[getRouteLabel(name, key)];
+    return own !== value && !(key === "allow" && own !== undefined && isNarrower(own, source.route.allow ?? []));
+  });
+}
+
+function isRestricted(labels: Labels, name: string, source: LabeledRoute): boolean {
+  return listMissingRestrictions(labels, name, source).length === 0;
+}
+
+function restrict(labels: Record<string, string>, name: string, source: LabeledRoute): void {
+  for (const [key, value] of listMissingRestrictions(labels, name, source)) {
+    labels[getRouteLabel(name, key)] = value;
+    const headers = source.labels[getRouteLabel(source.route.name, "forward-auth-headers")];
+    // The previous version may trust the headers that it listed, so the proxy must keep deleting them from requests.
+    if (key === "forward-auth" && headers !== undefined)
+      labels[getRouteLabel(name, "forward-auth-headers")] ??= headers;
+  }
+}
+
+/** Whether every block of the allow list is within one of the `others`. */
+function isNarrower(allowList: string, others: readonly string[]): boolean {
+  const ranges = others.flatMap((block) => parseIpRange(block) ?? []);
+  return allowList.split(",").every((block) => {
+    const own = parseIpRange(block.trim());
+    return (
+      own !== undefined && ranges.some((range) => range.prefix <= own.prefix && isInRange(`${own.address}`, range))
+    );
+  });
+}
+
+/** Adds a route that serves these URLs with the port and options of `original`. Returns the name of the new route. */
+function addCopy(
+  labels: Record<string, string>,
+  original: HttpRoute,
+  { name: preferredName, hosts, path }: Pick<HttpRoute, "name" | "hosts" | "path">,
+): string {
+  let name = preferredName;
+  for (let number = 1; labels[getRouteLabel(name, "host")] !== undefined; number += 1) name = `protected-${number}`;
+  for (const key of routeKeys.filter((each) => each !== "redirect-from" && each !== "strip-path")) {
+    const value = labels[getRouteLabel(original.name, key)];
+    if (value !== undefined) labels[getRouteLabel(name, key)] = value;
+  }
+  labels[getRouteLabel(name, "host")] = hosts.join();
+  labels[getRouteLabel(name, "path")] = path;
+  return name;
+}
