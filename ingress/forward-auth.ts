@@ -25,16 +25,36 @@ export function getAuthKey(routeId: string): string {
   return `auth://${routeId}|`;
 }
 
+/**
+ * Returns the route map's entry with the current target of a protected route's checks. Around a reload, one HAProxy worker
+ * sends its checks to the private frontend of the other worker, whose route may name another service.
+ */
+export function getCheckEntry(
+  routeId: string,
+  backend: string,
+  host: string,
+  path: string,
+): Readonly<Record<string, string>> {
+  return { [`check://${routeId}|`]: [backend, host, path].join("|") };
+}
+
 /** Returns the rules of the private frontend. They set the variables that the rules of a route's backend read. */
 export function renderAuthFrontendLines(configDirectory: string, mapFile: string): readonly string[] {
   return [
     `bind ${getSocket(configDirectory)} mode 600`,
     "http-request set-var(txn.client) req.hdr_ip(x-forwarded-for)",
     "http-request set-var(txn.scheme) req.hdr(x-forwarded-proto)",
-    "http-request set-var(txn.url) base",
-    `http-request set-var(txn.route) req.hdr(${routeHeader})`,
+    `http-request set-var(txn.route) req.hdr(${routeHeader}),field(1,|)`,
+    `http-request set-var(txn.protected) req.hdr(${routeHeader}),field(2,|)`,
     `http-request del-header ${routeHeader}`,
     `http-request set-var(txn.backend) str(auth://),concat(,txn.route,|),map_beg(${mapFile})`,
+    `http-request set-var(txn.check) str(check://),concat(,txn.protected,|),map_beg(${mapFile}) unless { var(txn.backend) -m found }`,
+    "acl has_other_target var(txn.check) -m found",
+    "http-request set-var(txn.backend) var(txn.check),field(1,|) if has_other_target",
+    // Also replace the path, because this service might respond to the other service's path with status 200.
+    "http-request set-header host %[var(txn.check),field(2,|)] if has_other_target",
+    "http-request set-pathq %[var(txn.check),field(3,|)] if has_other_target",
+    "http-request set-var(txn.url) base",
     "http-request deny deny_status 503 unless { var(txn.backend) -m found }",
   ];
 }
@@ -42,6 +62,7 @@ export function renderAuthFrontendLines(configDirectory: string, mapFile: string
 /** Returns the rules of a protected route. A request passes only if the script has reported success. */
 export function renderForwardAuthRules(
   configDirectory: string,
+  routeId: string,
   { path, headers }: ForwardAuth,
   target: AuthTarget | undefined,
 ): readonly string[] {
@@ -49,7 +70,8 @@ export function renderForwardAuthRules(
   const names = headers.map((name) => name.toLowerCase());
   // The authentication service needs the client's credentials, even if its response replaces them.
   const isCredential = (name: string): boolean => name === "authorization" || name === "cookie";
-  const scriptArguments = [getSocket(configDirectory), target.routeId, target.host, path, `,${names.join()}`];
+  const routeIds = `${target.routeId}|${routeId}`;
+  const scriptArguments = [getSocket(configDirectory), routeIds, target.host, path, `,${names.join()}`];
   return [
     `http-request del-header '${identityPattern.replaceAll("-", "[-_]")}' -m reg`,
     ...names.filter((name) => !isCredential(name)).map(renderDeleteRule),

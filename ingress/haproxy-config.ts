@@ -271,7 +271,7 @@ const taskOptions = [
 ].join(" ");
 
 function renderBackend(backend: Backend, configDirectory: string): string {
-  const { name, rules, slots } = backend;
+  const { name, routeId = "", rules, slots } = backend;
   const { lines, checkerLinkFile, maintenancePage, options = {}, authTarget, errorPage } = rules;
   const page = `${configDirectory}/${getPageFile(backend)}`;
   return renderSection(`backend ${name} from routes`, [
@@ -281,7 +281,7 @@ function renderBackend(backend: Backend, configDirectory: string): string {
     ...(checkerLinkFile === undefined ? [] : renderPasswordRules(configDirectory, checkerLinkFile)),
     ...(options.forwardAuth === undefined
       ? []
-      : renderForwardAuthRules(configDirectory, options.forwardAuth, authTarget)),
+      : renderForwardAuthRules(configDirectory, routeId, options.forwardAuth, authTarget)),
     ...(maintenancePage === undefined
       ? []
       : [

@@ -1,4 +1,4 @@
-import { getAuthKey } from "./forward-auth.ts";
+import { getAuthKey, getCheckEntry } from "./forward-auth.ts";
 import type { Backend } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 
@@ -38,9 +38,11 @@ export function createRouteMap(
       else map[challengeKey] ??= challengeResponders.task;
     }
   }
-  for (const { routeId } of routes.flatMap(({ authTarget }) => authTarget ?? [])) {
-    const backend = backends.get(routeId);
-    if (backend !== undefined) map[getAuthKey(routeId)] = backend;
+  for (const { id, authTarget, options: { forwardAuth } = {} } of routes) {
+    const backend = authTarget && backends.get(authTarget.routeId);
+    if (authTarget === undefined || forwardAuth === undefined || backend === undefined) continue;
+    map[getAuthKey(authTarget.routeId)] = backend;
+    Object.assign(map, getCheckEntry(id, backend, authTarget.host, forwardAuth.path));
   }
   return map;
 }

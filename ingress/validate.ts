@@ -95,7 +95,10 @@ function findRouteError(route: ProxyRoute): string | undefined {
     return "the basic authentication secret contains an unsupported or too expensive hash: create it with `openssl passwd -6` or `htpasswd -nB`";
   if (route.options !== undefined && !areOptionsValid(route.options)) return "invalid option";
   const { authTarget } = route;
-  if (authTarget !== undefined && !(hostPattern.test(authTarget.host) && /^[\w/-]+$/.test(authTarget.routeId)))
+  if (
+    authTarget !== undefined &&
+    !(hostPattern.test(authTarget.host) && /^[\w/-]+$/.test(authTarget.routeId + route.id))
+  )
     return "invalid route of the authentication service";
   if (!endpoints.every(({ address, port }) => isIpv4(address) && isPort(port))) return "invalid task address";
   if (new TextEncoder().encode(route.errorPage).length > maxPageBytes)

@@ -1,5 +1,7 @@
+import { once } from "node:events";
 import type { IncomingHttpHeaders, RequestListener } from "node:http";
-import { describe, expect, test } from "vitest";
+import { connect } from "node:net";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { startTask } from "./test/harness.ts";
 import { echo, OptionSite, protocols } from "./test/option-site.ts";
 
@@ -206,4 +208,25 @@ describe.each(protocols)("over %s", (protocol) => {
     };
     await Promise.all([reload(), send(signedIn, 200), send({}, 302)]);
   });
+});
+
+test.each([
+  ["still runs", true],
+  ["has been removed", false],
+])("checks a request that began before its route switched from a service that %s", async (_, keepsPrevious) => {
+  const site = new OptionSite("HTTP/1.1");
+  const { checks, services } = await startServices();
+  const protect = (target: string) => ({ ...services.web, keys: { tls: "off", "forward-auth": target } });
+  const old = { tasks: [await startTask("old", (_incoming, response) => response.writeHead(401).end())] };
+  await site.deploy({ web: protect("old/verify"), old });
+  const socket = connect(site.harness.options.httpPort, site.harness.address);
+  onTestFinished(() => void socket.destroy());
+  await once(socket, "connect");
+  socket.write("GET / HTTP/1.1\r\nHost: web.site.test\r\n");
+  // The worker accepts connections in order, so it now has the unfinished request.
+  await site.harness.get("http://web.site.test/");
+  await site.deploy({ web: protect("sso/check?a=%20"), sso: services.sso, ...(keepsPrevious && { old }) });
+  socket.write(`Cookie: ${signedIn.cookie}\r\n\r\n`);
+  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1\.1 200 /);
+  expect(checks).toMatchObject([{ url: "/check?a=%20", headers: { host: "sso.site.test" } }]);
 });
