@@ -7,6 +7,7 @@
 export const bodyLimitScriptFile = "body-limit-3.lua";
 
 const message = String.raw`413 Content Too Large\n`;
+const lengthRequired = String.raw`411 Length Required: send Content-Length, because max-body needs HAProxy 2.6 for other bodies\n`;
 
 export function renderBodyLimitRules(maxBytes: number): readonly string[] {
   const hasLength = "{ req.hdr(content-length) -m found }";
@@ -29,7 +30,7 @@ export function renderBodyLimitRules(maxBytes: number): readonly string[] {
     ".else",
     // This version has no Lua filters, so it requires a declared length.
     `http-request wait-for-body time 10s at-least 1 unless ${hasLength}`,
-    `http-request return status 411 if !${hasLength} { req.body_len gt 0 }`,
+    `http-request return status 411 content-type text/plain string "${lengthRequired}" if !${hasLength} { req.body_len gt 0 }`,
     ".endif",
   ];
 }
