@@ -165,3 +165,28 @@ test.each([
   const Route = { Status: "failed", Problems: [message] };
   expect(await inspect("http://shop.test")).toMatchObject({ Result: "failed", Message: message, Route });
 });
+
+test("tells a restricted user that another stack's authentication service fails, but not why", async () => {
+  endpoint.caller = { name: "ann", role: "deploy", stacks: ["shop"] };
+  putService("shop_web", { host: "shop.test", tls: "off", "forward-auth": "auth_sso/" });
+  putService("auth_sso", { host: "sso.test", tls: "off" });
+  expect(await inspect("http://shop.test")).toMatchObject({ Result: "forward", Route: { Status: "ready" } });
+  putService("auth_sso", { host: "sso.test", tls: "off" }, { desiredState: "shutdown" });
+  const withoutTasks = await inspect("http://shop.test");
+  const AuthProblem = expect.stringContaining("service auth_sso of another stack cannot respond");
+  expect(withoutTasks).toMatchObject({ Result: "failed", Route: { Status: "failed", AuthProblem } });
+  for (const keys of [{ maintenance: "true" }, { path: "/other" }]) {
+    putService("auth_sso", { host: "sso.test", tls: "off", ...keys });
+    expect(await inspect("http://shop.test")).toEqual(withoutTasks);
+  }
+});
+
+test("shows a restricted user that a service protects other stacks, but not which", async () => {
+  endpoint.caller = { name: "ann", role: "deploy", stacks: ["auth"] };
+  putService("auth_sso", { host: "sso.test", tls: "off" });
+  expect((await inspect("http://sso.test")).Route).not.toHaveProperty("ProtectsOtherStacks");
+  putService("shop_web", { host: "shop.test", tls: "off", "forward-auth": "auth_sso/" });
+  const inspection = await inspect("http://sso.test");
+  expect(inspection.Route).toMatchObject({ ProtectsOtherStacks: true });
+  expect(JSON.stringify(inspection)).not.toContain("shop");
+});

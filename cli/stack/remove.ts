@@ -1,3 +1,4 @@
+import { withAuthWarnings } from "../../client/service/auth-warnings.ts";
 import { removeStack, waitForTasks } from "../../client/stack/remove.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
@@ -14,13 +15,14 @@ export const remove = command({
   next: "skein stack ls",
   flags: { detach: boolFlag("Do not wait for the tasks to stop (default true)", "d") },
   arguments: { min: 1 },
-  run: async (context, values, stacks) => {
-    let exitCode = 0;
-    for (const stack of stacks) {
-      const outcome = await removeStack(context, stack);
-      if (outcome === "failed") exitCode = 1;
-      if (outcome === "removed" && values.detach === false) await waitForTasks(context, stack);
-    }
-    return exitCode;
-  },
+  run: (context, values, stacks) =>
+    withAuthWarnings(context, async () => {
+      let exitCode = 0;
+      for (const stack of stacks) {
+        const outcome = await removeStack(context, stack);
+        if (outcome === "failed") exitCode = 1;
+        if (outcome === "removed" && values.detach === false) await waitForTasks(context, stack);
+      }
+      return exitCode;
+    }),
 });

@@ -268,3 +268,16 @@ test.each([[[]], [["--to=1"]]])("warns if `service rollback` with %j removes a r
   const { stdout, stderr } = await run("service", "rollback", "-d", ...flags, "wiki");
   expect(stdout + stderr).toContain("removes the label skein.http.allow, which restricted access to wiki.test");
 });
+
+test.each([
+  ["service rm shop_sso", "shop_web, wiki"],
+  ["service rm shop_sso wiki", "shop_web"],
+  ["stack rm shop", "wiki"],
+  ["service rm shop_sso shop_web wiki", undefined],
+  ["service rm shop_web", undefined],
+])("warns about the routes that `%s` leaves without their authentication service", async (line, users) => {
+  await deploy(createAuthFile("sso/auth"));
+  await createRoutedService("wiki", "host=wiki.test", "forward-auth=shop_sso/auth");
+  const warning = expect.stringMatching(`^shop_sso was the forward-auth service of ${users}, whose .* 503`);
+  expect(await run(...line.split(" "))).toMatchObject({ exitCode: 0, stderr: users === undefined ? "" : warning });
+});

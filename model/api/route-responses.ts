@@ -27,6 +27,10 @@ export interface RouteSummary {
   readonly IsLoadingUsers?: boolean;
   /** Set if the route responds with status 503 because its `forward-auth` service cannot respond. Contains the cause. */
   readonly AuthProblem?: string;
+  /** The services whose `forward-auth` names this route's service. */
+  readonly ProtectedServices?: readonly string[];
+  /** Set if the `forward-auth` of a service that the caller cannot see names this route's service. */
+  readonly ProtectsOtherStacks?: boolean;
   /** Certificate and proxy errors that affect the route. Each message includes the cause. */
   readonly Problems: readonly string[];
 }

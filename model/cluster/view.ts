@@ -1,6 +1,7 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { BackupRun, BackupSchedule } from "../backup/run.ts";
 import type { BackupTarget } from "../backup/target.ts";
+import type { HiddenAuth } from "../http/auth-service.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress } from "../http/ingress.ts";
 import type { LayerUpload, StoredImage } from "../image/image.ts";
@@ -97,4 +98,6 @@ export interface View {
   certificates(): Iterable<SiteCertificate>;
   auditBatches(): Iterable<AuditBatch>;
   keyedChange(id: string): IdempotencyRecord | undefined;
+  /** Set if the view hides stacks, because forward authentication can cross stacks. */
+  readonly hiddenAuth?: HiddenAuth | undefined;
 }

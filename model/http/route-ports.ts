@@ -7,7 +7,7 @@ import type { ConfiguredService, Service } from "../service/service.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
-import { isLive, isTerminal, type Task } from "../task/task.ts";
+import { isDesiredAlive, isLive, isTerminal, type Task } from "../task/task.ts";
 import type { HttpRoute } from "./route.ts";
 
 type RoutePort = Pick<HttpRoute, "name" | "port">;
@@ -51,6 +51,17 @@ export function findFallbackPort(service: Service, route: HttpRoute, task: Task)
   const previous = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name);
   if (previous === undefined || closedPorts.ports.includes(previous.port)) return undefined;
   return isSame({ ...previous, port: route.port }, route) ? previous.port : undefined;
+}
+
+export function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
+  return tasks
+    .filter(isReadyBackend)
+    .filter((task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined)
+    .length;
+}
+
+function isReadyBackend(task: Task): boolean {
+  return task.status.state === "running" && isDesiredAlive(task) && !task.away;
 }
 
 /** Returns `after` with the route ports of all older specs that still have tasks. Call this for every change of spec. */

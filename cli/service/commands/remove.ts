@@ -1,3 +1,4 @@
+import { withAuthWarnings } from "../../../client/service/auth-warnings.ts";
 import { command } from "../../command.ts";
 import { removeEach } from "../../for-each-name.ts";
 
@@ -13,5 +14,7 @@ export const remove = command({
   flags: {},
   arguments: { min: 1 },
   run: (context, _values, names) =>
-    removeEach(context, names, (name) => context.api.delete(`/services/${encodeURIComponent(name)}`)),
+    withAuthWarnings(context, () =>
+      removeEach(context, names, (name) => context.api.delete(`/services/${encodeURIComponent(name)}`)),
+    ),
 });

@@ -8,6 +8,7 @@ import type { IdempotencyRecord } from "../../../model/cluster/idempotency.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
+import { getAuthServiceState, groupByAuthService, type HiddenAuth } from "../../../model/http/auth-service.ts";
 import type { SiteCertificate } from "../../../model/http/certificate.ts";
 import type { Ingress } from "../../../model/http/ingress.ts";
 import type { LayerUpload, StoredImage } from "../../../model/image/image.ts";
@@ -180,6 +181,16 @@ export class VisibleView implements View {
   }
   keyedChange(id: string): IdempotencyRecord | undefined {
     return this.#all.keyedChange(id);
+  }
+  get hiddenAuth(): HiddenAuth | undefined {
+    if (this.#permissions.stacks === undefined) return undefined;
+    const isHidden = (row: Service | undefined): boolean =>
+      row !== undefined && !isVisible(this.#permissions, "service", row);
+    return {
+      isHidden: (name) => isHidden(this.#all.serviceByName(name)),
+      isReady: (forwardAuth) => getAuthServiceState(this.#all, forwardAuth) === "ready",
+      listUsedServices: () => new Set(groupByAuthService([...this.#all.services()].filter(isHidden)).keys()),
+    };
   }
 
   #service(row: Service | undefined): Service | undefined {

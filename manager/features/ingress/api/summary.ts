@@ -1,18 +1,19 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { getRouteId, getRouteLabel, type HttpRoute, routeKeys } from "../../../../model/http/route.ts";
-import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
-import { findFallbackPort, getClosedPorts, isRouteClosed } from "../../../../model/http/route-ports.ts";
+import { getAuthServiceState, groupByAuthService } from "../../../../model/http/auth-service.ts";
+import { describeKeptAccess, listKeptLabels } from "../../../../model/http/kept-access.ts";
+import { accessKeys, getRouteId, getRouteLabel, type HttpRoute, routeKeys } from "../../../../model/http/route.ts";
+import { describeMissingAuthRoute } from "../../../../model/http/route-options.ts";
+import { countReadyBackends, getClosedPorts, isRouteClosed } from "../../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../../model/http/route-url.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
-import { isDesiredAlive, type Task } from "../../../../model/task/task.ts";
+import type { Task } from "../../../../model/task/task.ts";
 import { countRunning } from "../../../api/overview/task-problem.ts";
-import { getRoutes } from "../../../store/routes.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { checkCertificate, checkProxies, checkRejections } from "./problems.ts";
 import { ProxyReports } from "./proxies.ts";
@@ -32,19 +33,25 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
   const proxyProblems = checkProxies(reports, now).slice(0, maxProxyProblems);
+  const protectedServices = groupByAuthService(view.services());
+  const usedByOtherStacks = view.hiddenAuth?.listUsedServices();
   return routedServices.flatMap((service) => {
+    const protectedNames = protectedServices.get(service.spec.Name);
     const { routes } = getServiceSettings(service.spec);
     const tasks = [...view.tasksOfService(service.id)];
     const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
     return routes.map((route): RouteSummary => {
       const ready = countReadyBackends(service, route, tasks);
-      const authProblem = findAuthProblem(view, reports, { service, route });
+      const authProblem = findAuthProblem(view, route);
       const portProblems = listPortProblems(service, route, tasks);
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
       const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
       const isServed = reports.isServed(service.id, route);
       const isLoadingUsers = reports.isLoadingUsers(service.id, route);
+      const keptLabels = listKeptLabels(service).filter((label) =>
+        accessKeys.some((key) => label === getRouteLabel(route.name, key)),
+      );
       const options = listOptions(service, route);
       return {
         ID: getRouteId(service.id, route),
@@ -73,6 +80,8 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
         }),
         ...(isLoadingUsers && { IsLoadingUsers: true }),
         ...(authProblem !== undefined && { AuthProblem: authProblem }),
+        ...(protectedNames !== undefined && { ProtectedServices: [...protectedNames].sort() }),
+        ...(usedByOtherStacks?.has(service.spec.Name) === true && { ProtectsOtherStacks: true }),
         Problems: [
           ...(authProblem === undefined || problems.some(({ cause }) => cause.endsWith(authProblem))
             ? []
@@ -82,6 +91,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
                 `The users in secret ${route.authSecretName} cannot log in yet: the proxy is loading the secret, which takes one password hash per user`,
               ]
             : []),
+          ...(keptLabels.length === 0 ? [] : [`For ${route.hosts[0]}, ${describeKeptAccess(keptLabels)}`]),
           ...portProblems.map(
             (closed) => `A task of ${service.spec.Name} is not ready: ${describeClosedPorts(closed)}`,
           ),
@@ -100,38 +110,24 @@ function listOptions({ spec }: Service, { name }: HttpRoute): readonly (readonly
 }
 
 /** Returns the reason why the route's authentication service cannot respond to checks. */
-function findAuthProblem(
-  view: View,
-  reports: ProxyReports,
-  { service, route }: { readonly service: Service; readonly route: HttpRoute },
-): string | undefined {
-  const forwardAuth = route.options?.forwardAuth;
+function findAuthProblem(view: View, { options: { forwardAuth } = {} }: HttpRoute): string | undefined {
   if (forwardAuth === undefined) return undefined;
   const { serviceName } = forwardAuth;
-  const missing = describeMissingAuthRoute(forwardAuth);
-  const authService = view.serviceByName(serviceName);
-  // The view may hide the services of other stacks, so only the proxies' reports show whether such a service exists.
-  if (authService === undefined)
-    return reports.listRejections(service.id, route).some(({ reason }) => reason.endsWith(missing))
-      ? missing
-      : undefined;
-  const authRoute = findAuthRoute(getRoutes(authService), forwardAuth);
-  if (authRoute === undefined) return missing;
-  if (authRoute.maintenance !== undefined)
-    return `the route of service ${serviceName} is in maintenance mode: remove its maintenance key`;
-  if (countReadyBackends(authService, authRoute, [...view.tasksOfService(authService.id)]) > 0) return undefined;
-  return `service ${serviceName} has no ready task. Run: skein service explain ${serviceName}`;
-}
-
-function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
-  return tasks
-    .filter(isReadyBackend)
-    .filter((task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined)
-    .length;
-}
-
-function isReadyBackend(task: Task): boolean {
-  return task.status.state === "running" && isDesiredAlive(task) && !task.away;
+  if (view.hiddenAuth?.isHidden(serviceName) === true) {
+    return view.hiddenAuth.isReady(forwardAuth)
+      ? undefined
+      : `service ${serviceName} of another stack cannot respond: ask an administrator to check that service`;
+  }
+  switch (getAuthServiceState(view, forwardAuth)) {
+    case "ready":
+      return undefined;
+    case "missing":
+      return describeMissingAuthRoute(forwardAuth);
+    case "maintenance":
+      return `the route of service ${serviceName} is in maintenance mode: remove its maintenance key`;
+    case "no-tasks":
+      return `service ${serviceName} has no ready task. Run: skein service explain ${serviceName}`;
+  }
 }
 
 /** Returns at most one entry, because the replicas of a service usually have the same problem. */

@@ -1,0 +1,38 @@
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import type { ClientContext } from "../context.ts";
+import { CliError } from "../error.ts";
+import { escapeLine } from "../text/escape.ts";
+
+/**
+ * Runs a command that removes services, and then warns about each removed service that a remaining route names in its
+ * `forward-auth`. Docker's API has no warnings in the response to a removal.
+ */
+export async function withAuthWarnings(context: ClientContext, remove: () => Promise<number>): Promise<number> {
+  const authRoutes = (await listRoutes(context))?.filter(
+    ({ ProtectedServices, ProtectsOtherStacks }) => ProtectedServices !== undefined || ProtectsOtherStacks === true,
+  );
+  const exitCode = await remove();
+  if (authRoutes === undefined || authRoutes.length === 0) return exitCode;
+  const remaining = (await listRoutes(context))?.map(({ ServiceName }) => ServiceName);
+  for (const [name, route] of new Map(authRoutes.map((each) => [each.ServiceName, each]))) {
+    if (remaining === undefined || remaining.includes(name)) continue;
+    const users = [
+      ...(route.ProtectedServices ?? []).filter((user) => remaining.includes(user)),
+      ...(route.ProtectsOtherStacks === true ? ["services of other stacks"] : []),
+    ];
+    if (users.length === 0) continue;
+    const message = `${name} was the forward-auth service of ${users.join(", ")}, whose protected routes now respond with status 503: deploy ${name} again, or change forward-auth`;
+    context.terminal.warn(`${escapeLine(message)}\n`);
+  }
+  return exitCode;
+}
+
+/** Returns undefined on failure. Older managers have no routes, and the removal reports any other error itself. */
+async function listRoutes({ api }: ClientContext): Promise<readonly RouteSummary[] | undefined> {
+  try {
+    return await api.get<readonly RouteSummary[]>("/skein/v1/routes");
+  } catch (error) {
+    if (error instanceof CliError) return undefined;
+    throw error;
+  }
+}
