@@ -20,7 +20,7 @@ import { checkFinish, rejectUnrecordedTakeover } from "./preflight.ts";
 import { formatPlan } from "./report.ts";
 import { archivePath } from "./scripts.ts";
 import { removeSecretReader } from "./secrets.ts";
-import { reportResult } from "./start-services.ts";
+import { defaultMonitorMs, reportResult } from "./start-services.ts";
 import { readState, type TakeoverState, writeState } from "./state.ts";
 import { getFinishSteps, moveToSkein, readSwarmSnapshot, returnToSwarm, saveSwarmState } from "./steps.ts";
 import { findContainer } from "./switch.ts";
@@ -28,7 +28,10 @@ import { connectMembers, identifyMember, type Member, runSteps, type Step, type 
 
 const hostArguments = "[OPTIONS] [USER@]MANAGER [[USER@]HOST...]";
 const loginFlags = { "password-stdin": passwordStdinFlag };
-const timeoutFlags = { timeout: durationFlag("Maximum time to wait for tasks to stop or start (default 5m)") };
+const timeoutFlags = {
+  timeout: durationFlag("Maximum time to wait for tasks to stop or start (default 5m)"),
+  monitor: durationFlag("Duration to monitor the started tasks for failure (default 1m)"),
+};
 const planFlags = {
   ...loginFlags,
   package: packageFlag,
@@ -233,6 +236,7 @@ interface Connection extends Takeover {
 interface ConnectFlags {
   readonly "password-stdin": boolean | undefined;
   readonly timeout?: number | undefined;
+  readonly monitor?: number | undefined;
 }
 
 async function connect(
@@ -275,6 +279,7 @@ async function connect(
     swarm: createEngineApi(host),
     skein: createNodeApi(host),
     timeoutMs: values.timeout === undefined ? 300_000 : values.timeout / 1e6,
+    monitorMs: values.monitor === undefined ? defaultMonitorMs : values.monitor / 1e6,
     state: stored ?? { phase: "swarm", nodes: {}, services: [], ids: {} },
     hasState: stored !== undefined,
     confirmLock: async () => undefined,

@@ -50,7 +50,11 @@ function isCurrent({ Stale, Superseded, Reserved, Deleted, Content }: VolumeCopy
   return !Stale && !Superseded && !Reserved && !Deleted && Content !== "remote";
 }
 
-function listVolumeNames(spec: ServiceSpec, slot: number, { hostname }: Replica): readonly string[] {
+export function listVolumeNames(
+  spec: ServiceSpec,
+  slot: number,
+  { hostname }: Pick<Replica, "hostname">,
+): readonly string[] {
   // The IDs are empty, because the plan rejects volume names that contain an ID.
   const task = { id: "", serviceId: "", serviceName: spec.Name, serviceLabels: spec.Labels, slot } as TemplateTask;
   const context = createTemplateContext(task, { id: "", hostname, architecture: "", os: "" } as TemplateNode);

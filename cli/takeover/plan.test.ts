@@ -30,7 +30,16 @@ function createTasks(layout: string): readonly Task[] {
 
 function plan(parts: Partial<Snapshot>, discardsAnonymousVolumes = false) {
   const cluster = { Spec: defaultSwarmSpec, DefaultAddrPool: [], SubnetSize: 24, DataPathPort: 4789 };
-  const empty = { nodes: [], networks: [], secrets: [], configs: [], services: [], tasks: [], containers: new Map() };
+  const empty = {
+    nodes: [],
+    networks: [],
+    secrets: [],
+    configs: [],
+    services: [],
+    tasks: [],
+    now: 0,
+    containers: new Map(),
+  };
   return createPlan({ cluster, ...empty, ...parts }, { discardsAnonymousVolumes });
 }
 
@@ -77,18 +86,53 @@ describe("createPlan", () => {
     ["any", "complete", 1, 0],
     ["none", "complete", 0, 0],
   ] as const)(
-    "reports the expected problems (restart condition: %s, task state: %s, replicas: %i, problems: %i)",
+    "warns about a finished task (restart condition: %s, task state: %s, replicas: %i, warnings: %i)",
     (Condition, State, replicas, count) => {
       const { TaskTemplate } = createService(1).Spec;
       const service = createService(replicas, undefined, {
         TaskTemplate: { ...TaskTemplate, RestartPolicy: { Condition } },
       });
       const tasks = [{ ServiceID: "s1", DesiredState: "shutdown", Status: { State } } as Task];
-      expect(plan({ services: [service], tasks }).problems).toEqual(
-        Array(count).fill(expect.stringContaining("would run it again")),
-      );
+      const { problems, warnings } = plan({ services: [service], tasks });
+      expect(problems).toEqual([]);
+      expect(warnings.filter((text) => text.includes("does not run again"))).toHaveLength(count);
     },
   );
+
+  describe("with two failed tasks in slot 1, which lived for ten seconds", () => {
+    const at = (seconds: number): string => new Date(seconds * 1_000).toISOString();
+    const createTask = (start: number, State: string, ForceUpdate = 0) =>
+      ({
+        ...createTasks("a")[0],
+        CreatedAt: at(start),
+        Spec: { ForceUpdate },
+        Status: { State, Timestamp: at(State === "failed" ? start + 10 : start) },
+      }) as Task;
+    const failed = [createTask(0, "failed"), createTask(10, "failed")];
+    const mount = {
+      Names: [],
+      Labels: { "com.docker.swarm.service.name": "db" },
+      Mounts: [{ Type: "volume", Name: "data", Destination: "/data" }],
+    };
+
+    it.each([
+      ["has just started", 0, 25, 0],
+      ["has outlived them", 0, 40, 1],
+      ["belongs to an update", 1, 25, 1],
+    ])("counts the running tasks and the used volumes when the next task %s", (_, version, seconds, running) => {
+      const tasks = [...failed, createTask(20, "running", version)];
+      const containers = new Map([["a", [mount]]]);
+      const result = plan({ services: [createService(1, "data")], tasks, containers, now: seconds * 1_000 });
+      expect(result).toMatchObject({ problems: [], services: [{ running, slots: { 1: "a" } }] });
+      expect(result.volumes.size).toBe(running);
+    });
+
+    it("keeps the volume copy of slot 1 when another replica runs", () => {
+      const tasks = [...failed, ...createTasks("-b")];
+      const { volumes } = plan({ services: [createService(2, "data")], tasks, containers: new Map([["b", [mount]]]) });
+      expect(volumes.get("data")).toEqual(new Set(["a", "b"]));
+    });
+  });
 
   it("rejects an overlay network whose subnet contains a node's address", () => {
     const Status = { State: "ready", Addr: "10.0.1.5" };
@@ -129,6 +173,15 @@ describe("stages", () => {
       expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
     },
   );
+
+  it("adds the next replica when the task of a slot that was already failing has failed again", () => {
+    const record = { ...toServiceRecord(createService(2, "data"), createTasks("ba")), running: 1, failing: 1 };
+    const Spec = applyScalingStep(record.spec, { replicas: 1, nodes: ["b"] }, { nodeIds: [], takesPorts: false });
+    const tasks = [{ ...createTasks("b")[0], DesiredState: "shutdown", Status: { State: "failed" } } as Task];
+    expect(getNextScalingStep({ record, service: { ...createService(2), Spec }, tasks, completed: [] })).toMatchObject({
+      replicas: 2,
+    });
+  });
 
   it("adds a replica only after the previous replica has been assigned to a node", () => {
     const record = toServiceRecord(createService(2, "data"), createTasks("ba"));

@@ -2,12 +2,14 @@ import { SkeinError } from "../../base/error.ts";
 import { isIpv4 } from "../../base/ip/address.ts";
 import { contains, parseAddress } from "../../base/ip/ipv4.ts";
 import { findSpecError } from "../../client/compose/convert/validate-spec.ts";
-import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
+import type { Network, SecretOrConfig, Service } from "../../model/api/responses.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
+import { listFinishedTasks } from "./history.ts";
+import { listVolumeNames } from "./moved-data.ts";
 import { describeLostNode } from "./nodes.ts";
 import { getScalingSteps } from "./scaling.ts";
 import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
@@ -36,7 +38,7 @@ export interface Plan {
 export function createPlan(snapshot: Snapshot, options: { readonly discardsAnonymousVolumes: boolean }): Plan {
   // Plugin services have no container spec.
   const supportedServices = snapshot.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec !== undefined);
-  const services = supportedServices.map((service) => toServiceRecord(service, snapshot.tasks));
+  const services = supportedServices.map((service) => toServiceRecord(service, snapshot.tasks, snapshot.now));
   const mounts = listVolumeMounts(snapshot);
   const anonymousVolumeMessages = mounts
     .filter(({ name }) => isAnonymousVolumeName(name))
@@ -45,10 +47,6 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
         `service ${service}: ${target} is an anonymous volume, whose files are lost when the task is replaced`,
     );
   const anonymousVolumeHint = "Move the files to a named volume, or pass --discard-anonymous-volumes";
-  const mountsByVolumeName = Map.groupBy(
-    mounts.filter(({ name }) => !isAnonymousVolumeName(name)),
-    ({ name }) => name,
-  );
   const problems = [
     ...checkNodes(snapshot),
     ...checkNetworks(snapshot),
@@ -74,12 +72,38 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
   ];
   return {
     services,
-    volumes: new Map(
-      [...mountsByVolumeName].map(([name, users]) => [name, new Set(users.map(({ nodeId }) => nodeId))]),
-    ),
+    volumes: listUsedCopies(snapshot, services),
     problems: [...new Set(problems)],
     warnings: [...new Set(warnings)],
   };
+}
+
+/**
+ * Omits the volumes of a service in which every task fails, because Swarm may have moved such a task away from its
+ * data. If only some replicas fail, their copies count as used, although no container may mount them right now.
+ */
+function listUsedCopies(snapshot: Snapshot, services: readonly ServiceRecord[]): Plan["volumes"] {
+  const failing = services.filter(({ failing = 0 }) => failing > 0);
+  const copies = [
+    ...listVolumeMounts(snapshot).filter(
+      ({ name, service }) =>
+        !isAnonymousVolumeName(name) && !failing.some(({ spec, running }) => spec.Name === service && running === 0),
+    ),
+    ...failing
+      .filter(({ running }) => running > 0)
+      .flatMap(({ spec, slots }) =>
+        Object.entries(slots).flatMap(([slot, nodeId]) => {
+          const hostname = snapshot.nodes.find(({ ID }) => ID === nodeId)?.Description?.Hostname ?? "";
+          return listVolumeNames(spec, Number(slot) || 0, { hostname }).map((name) => ({ name, nodeId }));
+        }),
+      ),
+  ];
+  return new Map(
+    [...Map.groupBy(copies, ({ name }) => name)].map(([name, users]) => [
+      name,
+      new Set(users.map(({ nodeId }) => nodeId)),
+    ]),
+  );
 }
 
 function listVolumeMounts({ containers }: Snapshot) {
@@ -152,8 +176,8 @@ function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
   ]);
 }
 
-function checkService(service: Service, { tasks }: Snapshot): readonly (string | false | undefined)[] {
-  const record = toServiceRecord(service, tasks);
+function checkService(service: Service, { tasks, now }: Snapshot): readonly (string | false | undefined)[] {
+  const record = toServiceRecord(service, tasks, now);
   const { spec } = record;
   const unstableIdPattern =
     spec.Mode.Global === undefined ? /\.(Node\.ID|Service\.ID|Task\.(ID|Name))/ : /\.(Node\.ID|Service\.ID|Task\.)/;
@@ -176,23 +200,8 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
       `the mount source ${renamedMount.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
     port !== undefined &&
       `the published port ${port.PublishedPort}/${port.Protocol} is reserved for Skein. Publish a different port`,
-    hasFinishedTask(
-      record,
-      tasks.filter(({ ServiceID }) => ServiceID === service.ID),
-    )
-      ? `a task has exited and Swarm will not restart it, but the takeover would run it again. ${spec.Mode.Global === undefined ? "Scale the service to 0" : "Remove the service"}`
-      : describePlacementProblem(record),
+    describePlacementProblem(record),
   ];
-}
-
-/**
- * Detects services that run only once, such as database migrations. Before Docker 20.10 added jobs, this was the usual
- * way to run a one-off task.
- */
-function hasFinishedTask({ spec, running }: ServiceRecord, tasks: readonly Task[]): boolean {
-  const { Condition = "any" } = spec.TaskTemplate.RestartPolicy ?? {};
-  if (isJob(spec) || Condition === "any" || running >= (spec.Mode.Replicated?.Replicas ?? 1)) return false;
-  return tasks.some(({ Status: { State } }) => State === "complete" || (State === "failed" && Condition === "none"));
 }
 
 export function describePlacementProblem(record: ServiceRecord): string | undefined {
@@ -220,15 +229,25 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
       ? ["autolock is not copied. Turn it on with `skein swarm update --autolock`"]
       : []),
     ...standaloneContainerWarnings,
-    ...snapshot.services.flatMap(({ Spec, UpdateStatus }) =>
+    ...snapshot.services.flatMap(({ ID, Spec, UpdateStatus }) =>
       withName(`service ${Spec.Name}`, [
         UpdateStatus?.State.endsWith("paused") && "its update is paused. All tasks will start with the newest spec",
+        !isJob(Spec) &&
+          Spec.Mode.Replicated?.Replicas !== 0 &&
+          listFinishedTasks(
+            Spec,
+            snapshot.tasks.filter(({ ServiceID }) => ServiceID === ID),
+          ).length > 0 &&
+          "a one-off task has finished. The takeover scales the service down, so that the task does not run again",
       ]),
     ),
-    ...services.flatMap(({ spec, running }) =>
+    ...services.flatMap(({ spec, running, failing = 0 }) =>
       withName(`service ${spec.Name}`, [
         isJob(spec) && "the job is imported as a stopped service, so that it does not run again",
-        running < (spec.Mode.Replicated?.Replicas ?? 0) &&
+        failing > 0 &&
+          `its tasks keep exiting in Swarm (${failing} of ${failing + running}). The takeover starts those tasks, but does not wait for them`,
+        failing === 0 &&
+          running < (spec.Mode.Replicated?.Replicas ?? 0) &&
           `only ${running} of ${spec.Mode.Replicated?.Replicas} replicas are running`,
         running > 0 &&
           hasRestartLimit(spec) &&

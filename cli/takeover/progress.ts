@@ -2,6 +2,7 @@ import { CliError } from "../../client/error.ts";
 import type { Service, Task } from "../../model/api/responses.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
+import { getSlot } from "./history.ts";
 import {
   getAppliedStep,
   getReplicas,
@@ -23,8 +24,6 @@ export interface StartingService {
   readonly completed: readonly Task[];
 }
 
-/** How long a task must keep running. A task in a crash loop also runs for a moment, and so does a last attempt. */
-const settleMs = 5_000;
 /** A task that has failed after a longer time does not indicate a crash loop. */
 const crashLoopMs = 60_000;
 
@@ -51,11 +50,12 @@ export function listCompletedTasks(
 }
 
 /**
- * Describes why a started service may still be in a crash loop, or returns undefined if it is stable. A task must
+ * Names a started service that may still be in a crash loop, or returns undefined if it is stable. A task must
  * outlive the task that has failed before it. The lifetime is an upper bound, because it includes the restart delay.
  */
 export function describeInstability(
   starting: StartingService,
+  monitorMs: number,
   getUptimeMs: (task: Task) => number,
 ): string | undefined {
   const { tasks, completed } = starting;
@@ -66,10 +66,10 @@ export function describeInstability(
       .filter(([, lifetimeMs]) => lifetimeMs < crashLoopMs),
   );
   const stable = tasks.filter(
-    (task) => isRunning(task) && getUptimeMs(task) >= settleMs + (lifetimes.get(getSlot(task)) ?? 0),
+    (task) => isRunning(task) && getUptimeMs(task) >= monitorMs + (lifetimes.get(getSlot(task)) ?? 0),
   );
   if (countSlots([...stable, ...completed]) >= countExpectedTasks(starting)) return undefined;
-  return `checking that the tasks keep running${lifetimes.size === 0 ? "" : " (a task has failed)"}`;
+  return `${starting.record.spec.Name}${lifetimes.size === 0 ? "" : " (a task has failed)"}`;
 }
 
 /**
@@ -92,7 +92,11 @@ export function getNextScalingStep({ record, service: { Spec }, tasks }: Startin
     return { replicas: isTiedToData(record) ? 0 : getReplicas(record) };
   }
   if (applied.replicas === 0 && tasks.some(isActive)) return undefined;
-  const placedSlots = countSlots(tasks.filter((task) => task.DesiredState === "running" && isActive(task)));
+  // A task in a crash loop may never be active during a poll, and must not delay the other replicas.
+  const isPlaced = (task: Task): boolean =>
+    (task.DesiredState === "running" && isActive(task)) ||
+    (record.failing !== undefined && ["failed", "rejected"].includes(task.Status.State));
+  const placedSlots = countSlots(tasks.filter(isPlaced));
   return placedSlots < applied.replicas ? undefined : steps.find(({ replicas }) => replicas > applied.replicas);
 }
 
@@ -136,7 +140,8 @@ export function describeProgress(starting: StartingService): string | undefined 
     applied !== undefined &&
     !isScaledByUser(service.Spec, applied) &&
     applied.constraints.every((constraint) => service.Spec.TaskTemplate.Placement?.Constraints?.includes(constraint));
-  const isMissing = Object.values(record.slots).some((id) => !startedTasks.some(({ NodeID }) => NodeID === id));
+  const missing = Object.values(record.slots).filter((id) => !startedTasks.some(({ NodeID }) => NodeID === id));
+  const isMissing = missing.length > (record.failing ?? 0);
   return expected > 0 && isUnchanged && isTiedToData(record) && isMissing
     ? "one of the nodes that store the service's data has no running task"
     : undefined;
@@ -165,10 +170,6 @@ export function isUnschedulable(task: Task): boolean {
 
 export function countSlots(tasks: readonly Task[]): number {
   return new Set(tasks.map(getSlot)).size;
-}
-
-function getSlot({ Slot, NodeID }: Task): number | string | undefined {
-  return Slot || NodeID;
 }
 
 export function hasExited({ Status }: Task): boolean {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { CliError } from "../../client/error.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { defaultMonitorMs } from "./start-services.ts";
 import { createSpec, FakeTakeover } from "./test/fake-takeover.ts";
 
 const targets = { start: "Skein", back: "Swarm" } as const;
@@ -242,6 +243,32 @@ describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (comma
     expect(await world.run(command)).toMatch(/timed out waiting for the services to start.*app(.*\n)+failed$/);
   });
 
+  it.each([10, 45])(
+    "restarts a service whose attempts each fail after %i seconds, until its database is up",
+    async (seconds) => {
+      const world = new FakeTakeover();
+      const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure", MaxAttempts: 1 } });
+      const appTasks = await deployExitingApp(world, app, "failed", seconds * 1_000);
+      Object.assign(world, { monitorMs: defaultMonitorMs, timeoutMs: 300_000 });
+      const crash = world.onTick;
+      world.onTick = () => appTasks.size < 3 && crash();
+      const output = await expectSuccess(world, command, ["app m1", "web m1"]);
+      expect(output).toMatch(
+        /Restarting service app(.*\n)+Service app has a restart limit.* service update --force app/,
+      );
+      world.wait(300);
+      expect(world.listContainers()).toContain(`${targets[command]} app m1`);
+    },
+  );
+
+  it("does not count the monitoring as part of the timeout", async () => {
+    const world = new FakeTakeover();
+    world.deploy(createSpec("web", 1), ["m1"]);
+    if (command === "back") await world.run("start");
+    world.monitorMs = 2 * world.timeoutMs;
+    await expectSuccess(world, command, ["web m1"]);
+  });
+
   it("succeeds with a warning if a service keeps exiting with code 0", async () => {
     const world = new FakeTakeover();
     await deployExitingApp(world, createSpec("app", 1), "complete", 2_000);
@@ -255,6 +282,104 @@ describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (comma
     expect(await expectSuccess(world, command, ["web m1"])).toContain("service app has exited with code 0");
     expect(appTasks.size).toBe(1);
   });
+});
+
+describe.each([undefined, "data"])("a crash loop in Swarm (volume: %s)", (volume) => {
+  it.each([0, 1, 2, 3, 4, 5])(
+    "is named, and blocks neither start nor back, at second %i of the loop",
+    async (second) => {
+      const world = new FakeTakeover();
+      world.deploy(createSpec("web", 1), ["m1"]);
+      world.deploy(createSpec("loop", 1, { Placement: { Constraints: ["node.hostname==w1"] } }, volume));
+      world.onTick = () => {
+        const Timestamp = new Date(world.now).toISOString();
+        for (const task of Object.values(world.clusters).flatMap(({ tasks }) => tasks))
+          if (
+            task.Spec.Name === "loop" &&
+            task.Status.State === "running" &&
+            world.now - Date.parse(task.CreatedAt) >= 4_000
+          )
+            task.Status = { ...task.Status, State: "failed", Timestamp };
+      };
+      world.wait(20 + second);
+      const result = /Warning: service loop had tasks that kept exiting.*\nThe other services are running in \w+\.$/;
+      const output = await world.run("start");
+      expect(output).toContain("Plan: service loop: its tasks keep exiting in Swarm");
+      expect(output).toMatch(result);
+      expect(await world.run("back")).toMatch(result);
+      world.onTick = () => undefined;
+      world.wait(5);
+      expect(world.listContainers()).toEqual(["Swarm loop w1", "Swarm web m1"]);
+    },
+  );
+});
+
+describe.each(["start", "back"] as const)("takeover %s, with a one-off task", (command) => {
+  /** Ends the task of `once` on the first host, in the cluster that the command stops. */
+  async function createFinishedWorld(spec: ServiceSpec, hosts: readonly string[], State = "complete") {
+    const world = new FakeTakeover();
+    world.deploy(spec, spec.Mode.Global ? [] : hosts);
+    if (command === "back") await world.run("start");
+    const source = world.clusters[command === "start" ? "Swarm" : "Skein"];
+    const finish = (): void => {
+      for (const { hostname, Status } of source.listRunning()) if (hostname === hosts[0]) Status.State = State;
+    };
+    return { world, finish };
+  }
+
+  it.each([
+    ["none", 1, undefined, []],
+    ["on-failure", 1, "data", []],
+    ["on-failure", 2, "data", ["w2"]],
+    ["none", "global", undefined, ["m1", "w2"]],
+  ] as const)(
+    "does not run it again after an interruption at any write (condition %s, replicas %s, volume %s)",
+    async (Condition, replicas, volume, remaining) => {
+      const spec = createSpec("once", replicas, { RestartPolicy: { Condition } }, volume);
+      for (let faultAt = 1, count = 1; count >= faultAt - 1; faultAt += 1) {
+        for (const next of ["start", "back"] as const) {
+          const { world, finish } = await createFinishedWorld(spec, ["w1", ...remaining]);
+          finish();
+          count = 0;
+          world.onWrite = () => {
+            count += 1;
+            if (count === faultAt) interrupt();
+          };
+          world.onTick = () => expect(world.listContainers().join()).not.toContain("once w1");
+          await world.run(command);
+          world.onWrite = () => undefined;
+          expect(await world.run(next)).toMatch(/services are running in \w+\.$/);
+          world.wait(5);
+          expect(world.listContainers()).toEqual(remaining.map((host) => `${targets[next]} once ${host}`));
+        }
+      }
+    },
+  );
+
+  it("does not run it again if it completes after the checks", async () => {
+    const spec = createSpec("once", 1, { RestartPolicy: { Condition: "none" } });
+    const { world, finish } = await createFinishedWorld(spec, ["w1"]);
+    world.onLog = (line) => line.includes("Stopping the services") && finish();
+    expect(await expectSuccess(world, command, [])).toContain("service once was scaled to 0");
+  });
+
+  it("runs a failed task again only if it has failed in Skein", async () => {
+    const spec = createSpec("once", 1, { RestartPolicy: { Condition: "none" } });
+    const { world, finish } = await createFinishedWorld(spec, ["w1"], "failed");
+    finish();
+    await expectSuccess(world, command, command === "back" ? ["once w1"] : []);
+  });
+});
+
+it("neither updates a job in Swarm nor starts it in Skein", async () => {
+  const world = new FakeTakeover();
+  world.deploy({ ...createSpec("job", 0), Mode: { ReplicatedJob: {} } });
+  const { Spec } = world.clusters.Swarm.find("job");
+  for (const command of ["start", "back"] as const) {
+    expect(await world.run(command)).toMatch(/The services are running in \w+\.$/);
+    expect(world.clusters.Swarm.find("job").Spec).toBe(Spec);
+    expect(world.clusters.Skein.find("job").Spec.Labels["skein.stopped"]).toBe("true");
+  }
 });
 
 it("does not wait for a service that had no running task in Swarm", async () => {

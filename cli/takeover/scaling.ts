@@ -39,6 +39,39 @@ export function dropLostSlots(record: ServiceRecord, isAvailable: (nodeId: strin
   return { ...record, slots: Object.fromEntries(kept), lost: (record.lost ?? 0) + entries.length - kept.length };
 }
 
+/** A one-off task that has finished. `slot` is its key in `ServiceRecord.slots`, unless the slots were renumbered. */
+export interface FinishedTask {
+  readonly id: string;
+  readonly slot: string;
+  readonly nodeId: string;
+}
+
+/**
+ * Removes the slot of a finished task from the spec, because a new task in that slot would do the work again. With a
+ * volume per slot, all later slots are removed too, because the orchestrators cannot skip a slot number.
+ */
+export function dropFinishedSlot(record: ServiceRecord, { id, slot, nodeId }: FinishedTask): ServiceRecord {
+  const { spec, finished = [], lost = 0, failing = 0 } = record;
+  if (finished.includes(id)) return record;
+  const entries = Object.entries(record.slots);
+  const { Replicated } = spec.Mode;
+  const key = Replicated === undefined ? nodeId : Object.hasOwn(record.slots, slot) ? slot : undefined;
+  const index = entries.findIndex((entry) => (key === undefined ? entry[1] === nodeId : entry[0] === key));
+  if (index === -1 && Replicated !== undefined) return record;
+  const kept = entries.filter((_, at) => (Replicated && hasPerSlotVolume(spec) ? at < index : at !== index));
+  const Placement = { ...spec.TaskTemplate.Placement, Constraints: [...getConstraints(spec), `node.id!=${nodeId}`] };
+  return {
+    ...record,
+    spec:
+      Replicated === undefined
+        ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } }
+        : withReplicas(spec, Math.max(0, (Replicated.Replicas ?? 0) - entries.length + kept.length)),
+    slots: Object.fromEntries(kept),
+    running: Math.max(0, Math.min(record.running, kept.length + lost - failing)),
+    finished: [...finished, id],
+  };
+}
+
 /**
  * Returns the scaling steps that put each replica back on its original node, or undefined if the replicas need their
  * nodes and that is impossible. Neither Swarm nor Skein can assign a replica slot to a node directly. However, both

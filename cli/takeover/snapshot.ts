@@ -1,5 +1,5 @@
 import { parseSubnet, type Subnet } from "../../base/ip/ipv4.ts";
-import type { Cluster, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
+import type { Cluster, Info, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
@@ -24,6 +24,8 @@ export interface Snapshot {
   readonly configs: readonly SecretOrConfig[];
   readonly services: readonly Service[];
   readonly tasks: readonly Task[];
+  /** The manager's time, for comparison with the timestamps of the tasks. */
+  readonly now: number;
   /** The running containers by node ID. */
   readonly containers: ReadonlyMap<string, readonly Container[]>;
 }
@@ -32,7 +34,7 @@ export interface Snapshot {
 export const secretReaderName = "skein-takeover-secrets";
 
 export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, NodeApi>): Promise<Snapshot> {
-  const [cluster, nodes, networks, secrets, configs, services, tasks] = await Promise.all([
+  const [cluster, nodes, networks, secrets, configs, services, tasks, info] = await Promise.all([
     swarm.get<Cluster>("/swarm"),
     swarm.get<readonly Node[]>("/nodes"),
     swarm.get<readonly Network[]>("/networks"),
@@ -40,6 +42,7 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
     swarm.get<readonly SecretOrConfig[]>("/configs"),
     swarm.get<readonly Service[]>("/services"),
     swarm.get<readonly Task[]>("/tasks"),
+    swarm.get<Info & { SystemTime: string }>("/info"),
   ]);
   const containers = await Promise.all(
     [...engines].map(async ([id, engine]) => [id, await listContainers(engine)] as const),
@@ -60,6 +63,7 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
     configs: configs.filter(({ Spec }) => Spec.Name !== lockName && !Spec.Name.startsWith(stateConfigPrefix)),
     services: services.filter(({ Spec }) => Spec.Name !== secretReaderName),
     tasks,
+    now: Date.parse(info.SystemTime),
     containers: new Map(containers),
   };
 }

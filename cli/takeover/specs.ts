@@ -2,13 +2,14 @@ import type { Network, Service, Task } from "../../model/api/responses.ts";
 import { switchLabel, takeoverLabel } from "../../model/labels/takeover.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { getSlot, listFailingTasks, listFinishedTasks } from "./history.ts";
 
 /* Pure functions that convert specs between Docker Swarm and Skein. */
 
 /** A service as recorded in the takeover state. All IDs in it are Docker Swarm IDs. */
 export interface ServiceRecord {
   readonly spec: ServiceSpec;
-  /** The node of each replica that was running, by slot number. A global service uses node IDs as keys. */
+  /** The node on which each replica last ran, by slot number. A global service uses node IDs as keys. */
   readonly slots: Readonly<Record<string, string>>;
   /**
    * The number of tasks that were running. The move to the other orchestrator is complete when the same number of tasks
@@ -17,11 +18,28 @@ export interface ServiceRecord {
   readonly running: number;
   /** The number of running tasks whose nodes have left the Swarm since. `slots` does not include these tasks. */
   readonly lost?: number;
+  /** The number of slots whose tasks kept exiting in Swarm. `slots` includes these slots, but `running` does not. */
+  readonly failing?: number;
+  /** The IDs of the one-off tasks that have finished. `spec` no longer has slots for these tasks. */
+  readonly finished?: readonly string[];
 }
 
-export function toServiceRecord({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
-  const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
-  const slots = running.flatMap(({ Slot, NodeID }) => (NodeID ? [[`${Slot || NodeID}`, NodeID] as const] : []));
+/** `now` is the manager's time. Without that time, a running task never counts as part of a crash loop. */
+export function toServiceRecord(
+  { ID, Spec, Endpoint }: Service,
+  tasks: readonly Task[],
+  now = Infinity,
+): ServiceRecord {
+  const own = tasks.filter(({ ServiceID }) => ServiceID === ID);
+  const exiting = isJob(Spec) ? [] : listFailingTasks(Spec, own, now);
+  const running = own.filter((task) => isRunning(task) && !exiting.includes(task));
+  // The history may include slots that the service no longer has.
+  const freeSlots = Math.max(0, (Spec.Mode.Replicated?.Replicas ?? Infinity) - running.length);
+  const others = [...listFinishedTasks(Spec, own), ...exiting].slice(0, freeSlots);
+  const failing = others.filter((task) => exiting.includes(task)).length;
+  const slots = [...others, ...running].flatMap((task) =>
+    task.NodeID ? [[`${getSlot(task)}`, task.NodeID] as const] : [],
+  );
   // Add the automatically assigned ports to the spec. They must stay the same, because clients already use them.
   const Ports = Endpoint.Ports ?? Spec.EndpointSpec?.Ports;
   return {
@@ -33,6 +51,7 @@ export function toServiceRecord({ ID, Spec, Endpoint }: Service, tasks: readonly
     },
     slots: isJob(Spec) ? {} : Object.fromEntries(slots),
     running: Math.min(running.length, Spec.Mode.Replicated?.Replicas ?? running.length),
+    ...(failing > 0 && { failing }),
   };
 }
 

@@ -1,4 +1,5 @@
 import { CliError } from "../../client/error.ts";
+import { formatDuration } from "../../client/text/duration.ts";
 import type { Service, Task } from "../../model/api/responses.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
@@ -26,7 +27,7 @@ import {
   isTiedToData,
   removeScalingStep,
 } from "./scaling.ts";
-import { isJob, isRunning, type ServiceRecord, translateSpec } from "./specs.ts";
+import { hasRestartLimit, isJob, isRunning, type ServiceRecord, translateSpec } from "./specs.ts";
 import {
   getApi,
   listSwitchedServices,
@@ -46,15 +47,20 @@ const restartDelayMs = 3_000;
 /** How long a service may delay the services with a lower priority. Swarm may never schedule a task that has no address. */
 const priorityTimeoutMs = 20_000;
 
+/** An application may try to reach its database for a long time before it exits for the first time. */
+export const defaultMonitorMs = 60_000;
+
 /** Starts the services on the nodes where they ran, and waits until their tasks run. */
 export async function startServices(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
-  const { session } = takeover;
+  const { session, monitorMs } = takeover;
+  const monitorTime = formatDuration(monitorMs * 1e6);
   await setAvailability(takeover, orchestrator, "active");
   const startedAt = session.now();
   const exhaustedSince = new Map<string, number>();
   const runningSince = new Map<string, number>();
   const cli = orchestrator === "Skein" ? "skein" : "docker";
   let oldIds: ReadonlySet<string> | undefined;
+  let isMonitoring = false;
   const findObstacle = async (): Promise<string | undefined> => {
     const readAt = session.now();
     const { services: found, nodeIds, lostNodes } = await readServices(takeover, orchestrator);
@@ -76,21 +82,35 @@ export async function startServices(takeover: Takeover, orchestrator: Orchestrat
       runningSince.clear();
       return [...lostNodes, ...obstacles].join("; ") || "tasks are being scheduled";
     }
+    if (!isMonitoring) session.log(`The tasks have started. Monitoring them for ${monitorTime} (--monitor)`);
+    isMonitoring = true;
     const runningTasks = services.flatMap(({ tasks }) => tasks.filter(isRunning));
     for (const { ID } of runningTasks) if (!runningSince.has(ID)) runningSince.set(ID, session.now());
-    const unstable = services.flatMap((starting) => {
-      const obstacle = describeInstability(starting, ({ ID }) => readAt - (runningSince.get(ID) ?? readAt));
-      return obstacle === undefined ? [] : `${starting.record.spec.Name}: ${obstacle}`;
-    });
-    if (unstable.length > 0) return unstable.join("; ");
+    const unstable = services.flatMap(
+      (starting) =>
+        describeInstability(starting, monitorMs, ({ ID }) => readAt - (runningSince.get(ID) ?? readAt)) ?? [],
+    );
+    if (unstable.length > 0) return `checking that the tasks keep running: ${unstable.join(", ")}`;
     for (const { record } of services.filter(({ record, completed }) => record.running > 0 && completed.length > 0))
       session.log(
         `Warning: a task of service ${record.spec.Name} has exited with code 0. If that is unexpected, check \`${cli} service logs ${record.spec.Name}\``,
       );
+    for (const {
+      service: { Spec },
+      tasks,
+    } of services)
+      if (hasRestartLimit(Spec) && tasks.some(isRunning))
+        session.log(
+          `Service ${Spec.Name} has a restart limit, and is no longer monitored. If it stays down after a later failure, run \`${cli} service update --force ${Spec.Name}\``,
+        );
     return undefined;
   };
   try {
-    await waitWithAdvice(takeover, `the services to start in ${orchestrator}`, findObstacle);
+    await waitWithAdvice(
+      { ...takeover, timeoutMs: takeover.timeoutMs + monitorMs },
+      `the services to start in ${orchestrator}`,
+      findObstacle,
+    );
   } catch (error) {
     throw new CliError(
       `${getCliMessage(error)}\nRepair a service with \`${cli} service update\` on a manager; the takeover keeps your changes. ` +
@@ -238,7 +258,8 @@ export async function reportResult(takeover: Takeover, orchestrator: Orchestrato
     const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
     const count = countSlots(running.filter(({ ServiceID }) => ServiceID === service?.ID));
     if (service === undefined) return `${record.spec.Name} was removed from ${orchestrator}`;
-    if (count >= record.running - (record.spec.Mode.Global === undefined ? 0 : (record.lost ?? 0))) return [];
+    if (count >= record.running - (record.spec.Mode.Global === undefined ? 0 : (record.lost ?? 0)))
+      return listExceptions(record);
     const cause =
       record.lost && isTiedToData(record)
         ? ". It was scaled down, because a node with its data has left the Swarm. Restore the data before you scale it up"
@@ -259,6 +280,20 @@ export async function reportResult(takeover: Takeover, orchestrator: Orchestrato
   session.log(
     `The ${incomplete.length + stopped.length === 0 ? "" : "other "}services are running in ${orchestrator}.`,
   );
+}
+
+/** Describes the tasks that the takeover has not waited for. */
+function listExceptions({ spec, failing, finished }: ServiceRecord): readonly string[] {
+  const change =
+    spec.Mode.Replicated === undefined
+      ? "has a constraint that excludes each node with"
+      : `was scaled to ${spec.Mode.Replicated.Replicas}, because it had`;
+  return [
+    ...(failing
+      ? [`${spec.Name} had tasks that kept exiting before the takeover, and those tasks were not checked`]
+      : []),
+    ...(finished ? [`${spec.Name} ${change} a finished one-off task. The next deployment runs that task again`] : []),
+  ];
 }
 
 /** Lists the switched services with the IDs of the given cluster. */

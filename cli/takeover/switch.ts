@@ -6,7 +6,9 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitUntil } from "../machine/session.ts";
+import { getSlot, listFinishedTasks } from "./history.ts";
 import { describeFailure, describeLostNodes } from "./nodes.ts";
+import { dropFinishedSlot } from "./scaling.ts";
 import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
 import {
   getPublishedPorts,
@@ -32,6 +34,7 @@ export function getApi({ swarm, skein }: Takeover, orchestrator: Orchestrator): 
  */
 export async function stopSwarm(takeover: Takeover): Promise<void> {
   await setAvailability(takeover, "Swarm", "pause");
+  await saveFinishedTasks(takeover, "Swarm");
   const names = new Set(listSwitchedServices(takeover).map(({ spec }) => spec.Name));
   const isStopped = (spec: ServiceSpec): boolean =>
     spec.Labels?.[switchLabel] === "stopped" && !spec.Mode.Replicated?.Replicas;
@@ -47,10 +50,37 @@ export async function stopSwarm(takeover: Takeover): Promise<void> {
 export async function stopSkein(takeover: Takeover): Promise<void> {
   const { skein, state } = takeover;
   await setAvailability(takeover, "Skein", "pause");
+  await saveFinishedTasks(takeover, "Skein");
   const swarmPorts = getPublishedPorts(state.services);
   const isStopped = ({ Labels }: ServiceSpec): boolean =>
     Labels[switchLabel] === "stopped" && Labels["skein.stopped"] === "true";
   await updateServices(skein, (spec) => (isStopped(spec) ? undefined : toStoppedSkeinSpec(spec, swarmPorts)));
+}
+
+/** Saves which one-off tasks must not run again. This is the last chance, because stopping a service removes its tasks. */
+async function saveFinishedTasks(takeover: Takeover, source: Orchestrator): Promise<void> {
+  const api = getApi(takeover, source);
+  const [services, tasks] = await Promise.all([
+    api.get<readonly Service[]>("/services"),
+    api.get<readonly Task[]>("/tasks"),
+  ]);
+  const { state, members } = takeover;
+  const records = state.services.map((record) => {
+    const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
+    const phase = service?.Spec.Labels?.[switchLabel];
+    if (service === undefined || isJob(record.spec) || phase === "stopped") return record;
+    // The switch itself may have made a task fail, so a failure is final only if it has happened before the switch.
+    const isFailureFinal = source === "Swarm" && phase === undefined;
+    const own = tasks.filter(({ ServiceID }) => ServiceID === service.ID);
+    return listFinishedTasks(service.Spec, own)
+      .filter(({ Status }) => isFailureFinal || Status.State === "complete")
+      .map((task) => {
+        const nodeId = members.find(({ id }) => state.ids[id] === task.NodeID)?.id ?? task.NodeID ?? "";
+        return { id: task.ID, slot: `${getSlot(task)}`, nodeId };
+      })
+      .reduce(dropFinishedSlot, record);
+  });
+  if (records.some((record, index) => record !== state.services[index])) await takeover.save({ services: records });
 }
 
 /** Whether Skein's nodes are active. This is true from `startServices` until `stopSkein` has paused all nodes. */
@@ -87,7 +117,7 @@ export async function setAvailability(
 
 /** Like `waitUntil`, but prints the advice for a lost node or manager during the wait, because the services may be down. */
 export function waitWithAdvice(
-  { session, swarm, timeoutMs }: Takeover,
+  { session, swarm, timeoutMs }: Pick<Takeover, "session" | "swarm" | "timeoutMs">,
   goal: string,
   findObstacle: () => Promise<string | undefined>,
 ): Promise<void> {

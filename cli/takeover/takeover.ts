@@ -31,6 +31,8 @@ export interface Takeover {
   readonly skein: NodeApi;
   /** How long to wait for tasks to stop or start. */
   readonly timeoutMs: number;
+  /** How long each task must keep running before the switch counts as successful. */
+  readonly monitorMs: number;
   readonly state: TakeoverState;
   save(change: Partial<TakeoverState>): Promise<void>;
   /** Throws if another command has taken the lock. */

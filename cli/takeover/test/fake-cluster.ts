@@ -42,6 +42,7 @@ export class FakeCluster {
   tasks: FakeTask[] = [];
   volumes: Partial<VolumeCopy>[] = [];
   hasQuorum = true;
+  now = 0;
   #count = 0;
 
   addNode(ID: string, Hostname: string, Availability: string): void {
@@ -87,6 +88,7 @@ export class FakeCluster {
     }
     const lists: Record<string, readonly { readonly ID: string }[]> = { ...(this as object) };
     if (kind === "swarm") return { Spec: { EncryptionConfig: {} } };
+    if (kind === "info") return { SystemTime: new Date(this.now).toISOString() };
     if (url.startsWith("/skein/v1/volumes?")) return this.volumes;
     if (id === undefined || kind === "skein") return lists[kind] ?? [];
     const found = lists[kind]?.find(({ ID }) => ID === id);
@@ -96,8 +98,9 @@ export class FakeCluster {
     return found;
   }
 
-  /** Advances every task by one state. */
+  /** Advances every task by one state, and the clock by one second. */
   tick(run: Runtime): void {
+    this.now += 1_000;
     for (const task of this.tasks) this.#advance(task, run);
     for (const service of this.services) this.#reconcile(service);
     for (const task of this.tasks.filter(({ Status }) => Status.State === "pending")) this.#schedule(task);
@@ -112,8 +115,11 @@ export class FakeCluster {
       if (!hasExited(task)) task.Status = { ...task.Status, State: "shutdown" };
     } else if (task.Status.State === "assigned") {
       const Err = run(task.Spec, hostname);
+      const Timestamp = new Date(this.now).toISOString();
       task.Status =
-        Err === undefined ? { State: "running", ContainerStatus: { ContainerID: "c" } } : { State: "failed", Err };
+        Err === undefined
+          ? { State: "running", Timestamp, ContainerStatus: { ContainerID: "c" } }
+          : { State: "failed", Timestamp, Err };
     }
   }
 
@@ -143,12 +149,13 @@ export class FakeCluster {
       if (last !== undefined && !isOutdated && !isMisplaced && !isExited) continue;
       if (last !== undefined) last.DesiredState = "shutdown";
       if (node !== undefined && last?.Status.State === "running") continue;
-      const isDone = last?.Status.State === "complete" && Spec.TaskTemplate.RestartPolicy?.Condition === "on-failure";
+      const { Condition } = Spec.TaskTemplate.RestartPolicy ?? {};
+      const isDone = Condition === "none" ? isExited : Condition === "on-failure" && last?.Status.State === "complete";
       if (isDone && !isOutdated) continue;
       const attempt = isExited && !isOutdated ? last.attempt + 1 : 0;
       if (attempt > (Spec.TaskTemplate.RestartPolicy?.MaxAttempts || Infinity)) continue;
       this.#count += 1;
-      const CreatedAt = new Date(this.#count).toISOString();
+      const CreatedAt = new Date(this.now).toISOString();
       const Status = { State: "pending" };
       this.tasks.push({
         ID: `t${this.#count}`,

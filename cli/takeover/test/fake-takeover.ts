@@ -1,5 +1,6 @@
 import { CliError } from "../../../client/error.ts";
 import type { ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
+import { throwIfProblems } from "../../machine/checks.ts";
 import type { Host } from "../../machine/host.ts";
 import type { NodeApi } from "../../machine/node-api.ts";
 import { getCliMessage } from "../../machine/session.ts";
@@ -39,6 +40,8 @@ export class FakeTakeover {
   findFailure: (spec: ServiceSpec, hostname: string) => string | undefined = () => undefined;
   /** Called after every second. */
   onTick: () => void = () => undefined;
+  timeoutMs = 30_000;
+  monitorMs = 5_000;
   now = 0;
   #state: TakeoverState = { phase: "swarm", nodes: {}, services: [], ids: {} };
 
@@ -122,6 +125,8 @@ export class FakeTakeover {
   async #import(takeover: Takeover): Promise<void> {
     const { members, skein } = takeover;
     const plan = createPlan(await readSwarmSnapshot(takeover), { discardsAnonymousVolumes: false });
+    throwIfProblems(plan.problems);
+    for (const warning of plan.warnings) takeover.session.log(`Plan: ${warning}`);
     const ids = {
       ...this.#state.ids,
       ...Object.fromEntries(members.map(({ id, hostname }) => [id, `skein${hostname}`])),
@@ -157,7 +162,8 @@ export class FakeTakeover {
       manager: members[0] as Member,
       swarm: this.#createApi((...request) => this.clusters.Swarm.handle(...request)),
       skein: this.#createApi((...request) => this.clusters.Skein.handle(...request)),
-      timeoutMs: 30_000,
+      timeoutMs: this.timeoutMs,
+      monitorMs: this.monitorMs,
       get state() {
         return getState();
       },

@@ -72,6 +72,9 @@ function createStacks(firstNodeId: string): Readonly<Record<string, object>> {
 
 /** A Docker Swarm on hosts with sshd and systemd. */
 export class SwarmLab extends SshLab {
+  /** The flags for `start` and `back`. The default of `--monitor` would add a minute to each of many switches. */
+  switchFlags = "--monitor 5s";
+
   /** Boots the hosts, and creates a Swarm without services. */
   async startSwarm(heartbeatPeriod: string): Promise<void> {
     await debianPackage();
@@ -141,7 +144,10 @@ export class SwarmLab extends SshLab {
     line: string,
     onLine: (text: string, kill: (signal: NodeJS.Signals) => void) => void = () => undefined,
   ): Promise<{ readonly code: number | null; readonly output: string }> {
-    const child = this.spawn(`SKEIN_PACKAGE=${repositoryRoot}/${await debianPackage()} exec skein takeover ${line}`);
+    const withFlags = line.replace(/^(start|back) /, `$1 ${this.switchFlags} `);
+    const child = this.spawn(
+      `SKEIN_PACKAGE=${repositoryRoot}/${await debianPackage()} exec skein takeover ${withFlags}`,
+    );
     child.stdin.end();
     let output = "";
     for (const input of [child.stdout, child.stderr]) {

@@ -6,7 +6,10 @@ import { createService, SwarmLab } from "./swarm-lab.ts";
 /* Moves services whose tasks exit after the switch. A task exits only if its file in /srv existed when it started. */
 
 const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeox", { managers: 1, workers: 0 });
-const runs = "/var/lib/docker/volumes/app_once/_data/runs";
+
+function countRuns(name: string): Promise<number> {
+  return lab.sh("m1", `wc -l </var/lib/docker/volumes/app_${name}/_data/runs`).then(Number);
+}
 
 function createExitingService(name: string, exit: string, restartPolicy: object): object {
   const script = `echo run >>/data/runs; if [ -e /srv/${name} ]; then ${exit}; fi; ${sleep}`;
@@ -16,28 +19,54 @@ function createExitingService(name: string, exit: string, restartPolicy: object)
 
 beforeAll(async () => {
   await lab.startSwarm("5s");
+  await lab.sh("m1", "touch /srv/loop /srv/done");
   const services = {
     crash: createExitingService("crash", "sleep 3; exit 1", { delay: "1s" }),
     batch: createExitingService("batch", "sleep 2; exit 0", { delay: "1s" }),
     once: createExitingService("once", "sleep 2; exit 0", { condition: "on-failure" }),
+    late: createExitingService("late", "sleep 10; exit 1", { delay: "1s", max_attempts: 1 }),
+    loop: createExitingService("loop", "sleep 3; exit 1", { delay: "1s" }),
+    done: createExitingService("done", "exit 0", { condition: "none" }),
   };
-  const stack = { version: "3.8", services, volumes: { crash: {}, batch: {}, once: {} } };
+  const volumes = Object.fromEntries(Object.keys(services).map((name) => [name, {}]));
+  const stack = { version: "3.8", services, volumes };
   await lab.sh("m1", "docker stack deploy --resolve-image never -c - app", JSON.stringify(stack));
   await until({ what: "the tasks to run", timeoutMs: 120_000, everyMs: 1_000 }, async () => {
-    const replicas = await lab.sh("m1", "docker service ls --format '{{.Replicas}}'");
-    return replicas === "1/1\n1/1\n1/1";
+    const replicas = await lab.sh("m1", "docker service ls --format '{{.Name}} {{.Replicas}}'");
+    return (
+      replicas.match(/(crash|batch|once|late) 1\/1/g)?.length === 4 && (await countRuns("loop").catch(() => 0)) > 3
+    );
   });
 });
 afterAll(() => lab.stop());
 
-it.each(["start", "back"])("`takeover %s` waits for a crashing task, but not for tasks that exit 0", async (name) => {
-  await lab.sh("m1", `touch /srv/crash /srv/batch /srv/once && : >${runs}`);
-  const failure = await runLogged(lab, `${name} --timeout 30s bob@m1`);
-  expect(failure).toMatchObject({ code: 1, output: expect.stringMatching(/timed out waiting .*app_crash/) });
-  await lab.sh("m1", "rm /srv/crash");
-  const { code, output } = await runLogged(lab, `${name} bob@m1`);
-  expect(code, output).toBe(0);
-  for (const service of ["app_batch", "app_once"])
-    expect(output).toContain(`service ${service} has exited with code 0`);
-  expect(await lab.sh("m1", `cat ${runs}`)).toBe("run");
+it.each(["start", "back"])(
+  "`takeover %s` waits for a new crash loop, and runs no finished task again",
+  async (name) => {
+    await lab.sh("m1", "touch /srv/crash /srv/batch /srv/once");
+    const failure = await runLogged(lab, `${name} --timeout 30s bob@m1`);
+    expect(failure).toMatchObject({ code: 1, output: expect.stringMatching(/timed out waiting .*app_crash/) });
+    if (name === "start") expect(failure.output).toContain("service app_loop: its tasks keep exiting in Swarm");
+    await lab.sh("m1", "rm /srv/crash");
+    const { code, output } = await runLogged(lab, `${name} bob@m1`);
+    expect(code, output).toBe(0);
+    expect(output).toContain("service app_batch has exited with code 0");
+    expect(output).toContain("service app_loop had tasks that kept exiting");
+    expect(output).toContain(`service app_once ${name === "start" ? "has exited with code 0" : "was scaled to 0"}`);
+    // The switch to Skein has interrupted the first run of `once`.
+    expect([await countRuns("once"), await countRuns("done")]).toEqual([2, 1]);
+  },
+);
+
+it("restarts a service whose attempts each fail after ten seconds, with the default of --monitor", async () => {
+  lab.switchFlags = "";
+  await lab.sh("m1", "touch /srv/late");
+  let repair: Promise<unknown> | undefined;
+  const { code, output } = await runLogged(lab, "start bob@m1", (line) => {
+    if (line.includes("Restarting service app_late")) repair ??= lab.sh("m1", "rm /srv/late");
+  });
+  await repair;
+  expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining("Restarting service app_late") });
+  expect(await lab.sh("m1", "skein service ls --format '{{.Name}} {{.Replicas}}'")).toContain("app_late 1/1");
+  expect([await countRuns("once"), await countRuns("done")]).toEqual([2, 1]);
 });
