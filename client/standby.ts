@@ -7,7 +7,7 @@ export function describeStandby(status: StandbyStatus): string {
   const { Source, Target, Copy, IsSourceLost, PausedMs = 0, IntervalSeconds, Error: error } = status;
   if (Target === undefined) return error ?? "no node has been selected yet";
   const withoutCopy =
-    IsSourceLost && error !== undefined
+    error !== undefined
       ? `${Target.Hostname} has no usable copy`
       : `the first copy to ${Target.Hostname} is not complete`;
   const parts = [
@@ -22,11 +22,20 @@ export function describeStandby(status: StandbyStatus): string {
   return parts.join("; ");
 }
 
+/** Returns a line for each copy that is kept although the replica has continued with other data. */
+export function describeKeptCopies({ KeptCopies = [] }: StandbyStatus): readonly string[] {
+  return KeptCopies.map(
+    ({ Hostname, Volume, CapturedAt }) =>
+      `${Hostname} keeps a copy of the lost data from ${CapturedAt} in Docker volume ${Volume}; a failover does not return to it: see "Use a kept copy" in the guide to standby copies`,
+  );
+}
+
 /** Returns the effect that a failover would have now. */
 export function describeFailover(status: StandbyStatus): string {
   const { ServiceName, Slot, Source, Target, Copy, IsSourceLost } = status;
   const replica = `${ServiceName}.${Slot}`;
   if (Target === undefined || Copy === undefined) return `${replica} cannot fail over: ${describeStandby(status)}`;
+  if (status.Obstacle !== undefined) return `${replica} cannot fail over: ${status.Obstacle}`;
   if (!IsSourceLost) return `${replica} moves from ${Source.Hostname} to ${Target.Hostname}. No data is lost.`;
   const copy = `The standby copy on ${Target.Hostname} is from ${Copy.CapturedAt} (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
   return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.`;

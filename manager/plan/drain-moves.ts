@@ -94,7 +94,9 @@ export function chooseMoveTarget(
       (left, right) =>
         Number(hasCopy(right.id)) - Number(hasCopy(left.id)) || left.own - right.own || left.all - right.all,
     );
-  const selectedNode = candidates[(attempt - 1) % Math.max(1, candidates.length)];
+  // The standby's node also gets the second attempt. The first may have been any earlier move, even to another node.
+  const skipped = Math.max(0, attempt - (candidates.some(({ id }) => hasCopy(id)) ? 2 : 1));
+  const selectedNode = candidates[skipped % Math.max(1, candidates.length)];
   if (selectedNode !== undefined) return { nodeId: selectedNode.id };
   return { error: ["no node can receive the volumes", ...obstacles.slice(0, 3)].join("; ") };
 }

@@ -61,6 +61,7 @@ function listStandbyFixes(view: View, lost: LostData): readonly string[] {
   const standbys = [...view.standbys()].filter(
     (standby) =>
       isComplete(standby) &&
+      standby.isMissing !== true &&
       view.node(standby.to) !== undefined &&
       names.some((name) => standby.volumes.includes(name)),
   );

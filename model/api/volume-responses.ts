@@ -94,13 +94,17 @@ export interface StandbyStatus {
   readonly IsSourceLost: boolean;
   /** The node that has the copy, or is receiving the first copy. Absent if no node is suitable. */
   readonly Target?: { readonly NodeID: string; readonly Hostname: string };
-  /** Absent until the first copy is complete. The copy contains every write from before `CapturedAt`. */
+  /** Absent if there is no complete copy. The copy contains every write from before `CapturedAt`. */
   readonly Copy?: { readonly ID: string; readonly CapturedAt: string; readonly AgeSeconds: number };
   /** How long the last refresh paused the task. */
   readonly PausedMs?: number;
   /** The time between the last refresh and the next. It exceeds the configured interval after a long pause. */
   readonly IntervalSeconds?: number;
   readonly Error?: string;
+  /** The reason why a failover to `Copy` would be rejected now. */
+  readonly Obstacle?: string;
+  /** The copies of lost data that a recovery or `skein volume forget` has replaced. `Volume` is a Docker volume. */
+  readonly KeptCopies?: readonly { readonly Hostname: string; readonly Volume: string; readonly CapturedAt: string }[];
 }
 
 /** The response of `POST /skein/v1/services/{id}/failover`. `Kind` is the last part of the path that has the status. */

@@ -103,6 +103,9 @@ export const fingerprintsQuery = new NodeQuery<VolumesQuery, readonly string[]>(
   parseFingerprints,
 );
 
+/** Takes the ID of a standby, and returns whether the node still has its copy. */
+export const standbyCopyQuery = new NodeQuery<string, boolean>("standby-copy", (json) => json === true);
+
 export const backupJobQuery = new NodeQuery<JobPoll, JobReport>("backupJob", parseJobReport);
 /** Returns an empty list if the repository does not exist. Takes no lock. */
 export const backupListQuery = new NodeQuery<

@@ -13,6 +13,11 @@ export const standbyOperationChannel = "standby";
 /** The source node opens this channel to the target node, and sends a `StandbyDataRequest`. */
 export const standbyDataChannel = "standby-data";
 
+/** Returns the name of the Docker volume in which each of the two nodes keeps its files. */
+export function getStorageName(id: string): string {
+  return `skein-standby-${id}`;
+}
+
 export type StandbyStep =
   /** Source: updates the snapshot while the task runs. Responds with a `StageReport`. */
   | { readonly kind: "stage"; readonly serviceId: string }

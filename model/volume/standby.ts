@@ -20,6 +20,8 @@ export interface Standby {
   readonly to?: NodeId;
   /** The copy contains every write from before this time on the leader's clock. Absent until a copy is complete. */
   readonly capturedAt?: Instant;
+  /** Set while the target reports that it has no copy. `capturedAt` stays, because a disk may be mounted again. */
+  readonly isMissing?: true;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
   /** The start of the last refresh, whether or not it succeeded. */
@@ -67,6 +69,7 @@ export function listCompleteStandbys(
   return [...view.standbys()]
     .filter((standby) => standby.serviceId === serviceId && standby.slot === slot)
     .filter(isComplete)
+    .filter(({ isMissing }) => isMissing !== true)
     .sort((left, right) => right.capturedAt - left.capturedAt);
 }
 

@@ -1,5 +1,5 @@
 import { describeTaskOutput } from "../../../client/service/task-output.ts";
-import { describeStandby } from "../../../client/standby.ts";
+import { describeKeptCopies, describeStandby } from "../../../client/standby.ts";
 import type { Terminal } from "../../../client/terminal.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { compareNatural } from "../../../client/text/strings.ts";
@@ -43,7 +43,8 @@ export const explain = command({
     if (isTable && response.Standbys !== undefined) {
       terminal.printLine("Standby copies:");
       for (const status of response.Standbys)
-        terminal.printLine(escapeLine(`  ${status.ServiceName}.${status.Slot}: ${describeStandby(status)}`));
+        for (const text of [describeStandby(status), ...describeKeptCopies(status)])
+          terminal.printLine(escapeLine(`  ${status.ServiceName}.${status.Slot}: ${text}`));
       terminal.printLine("");
     }
     if (isTable && response.RestartLimits !== undefined) {

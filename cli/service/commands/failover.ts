@@ -1,6 +1,6 @@
 import { CliError } from "../../../client/error.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
-import { describeFailover, startFailover } from "../../../client/standby.ts";
+import { describeFailover, describeKeptCopies, startFailover } from "../../../client/standby.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
 import type { Node, Service } from "../../../model/api/responses.ts";
@@ -70,10 +70,12 @@ export const nodeFailover = command({
 
 async function failOver(context: Context, replicas: readonly StandbyStatus[], options: Options): Promise<number> {
   const { terminal } = context;
-  const usable = replicas.filter(({ Copy }) => Copy !== undefined);
+  const usable = replicas.filter(({ Copy, Obstacle }) => Copy !== undefined && Obstacle === undefined);
   for (const status of replicas) {
-    (status.Copy === undefined ? terminal.warn : terminal.print)(`${escapeLine(describeFailover(status))}\n`);
-    if (status.Copy !== undefined && status.Error !== undefined)
+    const isUsable = usable.includes(status);
+    (isUsable ? terminal.print : terminal.warn)(`${escapeLine(describeFailover(status))}\n`);
+    for (const text of describeKeptCopies(status)) terminal.warn(`Warning: ${escapeLine(text)}\n`);
+    if (isUsable && status.Error !== undefined)
       terminal.warn(
         `Warning: ${escapeLine(`the standby copy of ${status.ServiceName} has a problem: ${status.Error}`)}\n`,
       );

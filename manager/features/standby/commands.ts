@@ -34,6 +34,8 @@ export interface RefreshResult {
 type StandbyEvent =
   | ({ readonly kind: "refreshed"; readonly targetFailures: number } & RefreshResult)
   | { readonly kind: "reverted"; readonly hasCopy: boolean }
+  /** `capturedAt` is the standby's capture time from before the check. */
+  | { readonly kind: "checked"; readonly hasCopy: boolean; readonly capturedAt: Instant }
   | { readonly kind: "removed"; readonly nodeId: NodeId };
 
 type StandbyCommand =
@@ -98,8 +100,12 @@ function noteStandby(
     draft.put("standby", { ...standby, cleanedNodes: [...(standby.cleanedNodes ?? []), event.nodeId] });
   else if (event.kind === "reverted") {
     if (findRunningFailover(draft, standby) === undefined) noteRevert(draft, standby, event.hasCopy, context);
+  } else if (event.kind === "checked") {
+    if (standby.capturedAt === event.capturedAt)
+      draft.put("standby", event.hasCopy ? omit(standby, ["isMissing"]) : { ...standby, isMissing: true });
   } else if (standby.retiredAt === undefined) {
-    draft.put("standby", { ...omit(standby, ["error"]), ...omit(event, ["kind"]) });
+    const previous = omit(standby, event.capturedAt === undefined ? ["error"] : ["error", "isMissing"]);
+    draft.put("standby", { ...previous, ...omit(event, ["kind"]) });
   }
   return done;
 }

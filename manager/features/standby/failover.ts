@@ -66,7 +66,12 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   return { warnings: [] };
 }
 
-function findStartProblem(view: View, service: Service, source: Source, standby: CompleteStandby): string | undefined {
+export function findStartProblem(
+  view: View,
+  service: Service,
+  source: Source,
+  standby: CompleteStandby,
+): string | undefined {
   const blocker = findBlocker(view, service, { kind: "recover", slot: source.slot });
   if (blocker !== undefined) return describeConflict(blocker);
   if (service.failover?.state === "installing") return "another failover of the service is in progress: wait for it";

@@ -3,9 +3,11 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
 import { findProblems } from "../../api/overview/problem.ts";
+import { chooseMoveTarget, getNextAttempt } from "../../plan/drain-moves.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { dayMs, minuteMs, Simulation } from "../backups/control/test/simulation.ts";
 import { describeNewerCopies } from "../backups/restore-plan.ts";
+import { describeStandbys } from "./api/convert.ts";
 import { listStandbyChanges } from "./placement.ts";
 
 /** The service db runs on w1. The nodes m1 and w2 can store its standby copy, unless they are listed as older. */
@@ -109,7 +111,9 @@ test.each(["m1", "w2"])("keeps the copy for seven days when an older backup is r
   cluster.plan();
   expect(cluster.getRun(runId)).toMatchObject({ state: "complete" });
   cluster.refresh();
-  expect(cluster.state.standby(id)?.capturedAt).toBeDefined();
+  expect(describeStandbys(cluster.state, cluster.service, cluster.leader.now)).toMatchObject([
+    { KeptCopies: [{ Hostname: "m1", Volume: `skein-standby-${id}` }] },
+  ]);
   cluster.leader.now += 7 * dayMs;
   cluster.plan();
   expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();
@@ -153,6 +157,36 @@ test("lets a service that was removed and deployed again during an outage use it
   cluster.settle();
   cluster.end(id);
   expect(cluster.service.failover).toMatchObject({ state: "completed", to: asId("m1") });
+});
+
+test("keeps the standby's node, and selects it for a drain, after a move to it has failed", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const { id, slot, from } = cluster.active();
+  cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("m1") });
+  const moveId = assertPresent(cluster.service.move, "the move").id;
+  cluster.run({ kind: "advanceMove", id: cluster.service.id, moveId, step: { kind: "fail", error: "rsync failed" } });
+  cluster.plan();
+  expect(cluster.active().id).toBe(id);
+  for (const name of ["data", "wal"])
+    cluster.run({ kind: "releaseVolume", id: `m1/${name}`, moveId, outcome: "removed" });
+  const { attempt } = getNextAttempt(cluster.state, cluster.service.move, { slot, from });
+  const choose = (attempt: number) => chooseMoveTarget(cluster.state, cluster.service, { slot, from, attempt });
+  expect([choose(attempt), choose(attempt + 1)]).toEqual([{ nodeId: "m1" }, { nodeId: "w2" }]);
+});
+
+test("alerts when the copy was deleted, and ignores a check from before the last refresh", () => {
+  const cluster = createCluster();
+  cluster.refresh({ capturedAt: cluster.leader.now - 1 });
+  const { id: standbyId, capturedAt = 0 } = cluster.active();
+  const report = { kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy: false, capturedAt } } as const;
+  cluster.run(report);
+  expect(cluster.problems()).toMatchObject([
+    { title: "db has no standby copy", cause: expect.stringContaining("was deleted on m1") },
+  ]);
+  cluster.refresh();
+  cluster.run(report);
+  expect(cluster.problems()).toEqual([]);
 });
 
 test("alerts when the copy is too old", () => {

@@ -84,7 +84,9 @@ function shouldRelocate(view: View, service: Service, standby: Standby & { to: N
   const status = view.node(standby.to)?.status;
   if (status !== undefined && status.state !== "ready") return now - (status.downSince ?? now) >= downGraceMs;
   if ((standby.targetFailures ?? 0) >= maxTargetFailures) return true;
-  return findStandbyNodeProblem(view, service, standby, standby.to) !== undefined;
+  // The reservation of a failed move ends with its cleanup.
+  const isReserved = standby.volumes.some((name) => view.volume(volumeId(standby.to, name))?.reservedBy !== undefined);
+  return !isReserved && findStandbyNodeProblem(view, service, standby, standby.to) !== undefined;
 }
 
 /**
@@ -153,7 +155,8 @@ function isCopyNeeded(
   const source = service && findSource(view, service, standby.slot);
   if (service !== undefined && source !== undefined && hasSameVolumes(standby, source)) {
     if (isSourceLost(view, source) || isMoveInProgress(service.move)) return true;
-    const hasSuccessor = findActiveStandby(view, service, standby.slot)?.capturedAt !== undefined;
+    const successor = findActiveStandby(view, service, standby.slot);
+    const hasSuccessor = successor?.capturedAt !== undefined && successor.isMissing !== true;
     if (isWanted && !hasSuccessor && standby.to !== source.from) return true;
   }
   // The original may have been lost without a replacement, for example if a user has started over with empty volumes.

@@ -6,7 +6,8 @@ import { describeMissingCapability, hasCapability } from "../../../model/compat/
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { type CompleteStandby, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
+import { type CompleteStandby, isComplete, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
+import { getStorageName } from "../../../model/volume/standby-protocol.ts";
 import { findLastNode, isNodeLost } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -68,6 +69,17 @@ export function findChangedVolumesProblem(view: View, service: Service, source: 
   return `${state}: ${formatVolumeRollbackHint(service.spec.Name)}, and then fail over`;
 }
 
+/** Returns a message if a copy of the replica has been deleted on its node. */
+export function describeMissingCopy(view: View, { id }: Service, { slot }: Source): string | undefined {
+  const standby = [...view.standbys()]
+    .filter(isComplete)
+    .find((row) => row.serviceId === id && row.slot === slot && row.isMissing === true);
+  return (
+    standby &&
+    `volume ${getStorageName(standby.id)} with the standby copy was deleted on ${getNodeName(view, standby.to)}`
+  );
+}
+
 /** Returns the reason why the replica could not switch to a copy on that node. Free capacity is not checked. */
 export function findStandbyNodeProblem(view: View, service: Service, source: Source, to: NodeId): string | undefined {
   const problem = findTargetProblem(view, service, { ...source, to }) ?? findVersionProblem(view, to);
@@ -106,7 +118,7 @@ export function requireFailoverCopy(
   const active = findActiveStandby(view, service, slot);
   if (source === undefined)
     throw createFailoverError(service, `no single node has the data of slot ${slot}: see "skein volume ls"`);
-  const problem = findChangedVolumesProblem(view, service, source);
+  const problem = findChangedVolumesProblem(view, service, source) ?? describeMissingCopy(view, service, source);
   if (problem !== undefined) throw createFailoverError(service, problem);
   if (active === undefined) throw createFailoverError(service, "it has no standby copy (see the label skein.standby)");
   throw createFailoverError(

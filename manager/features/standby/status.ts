@@ -9,6 +9,7 @@ import { listSlots } from "../../operations/slots.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import type { RefreshResult } from "./commands.ts";
 import {
+  describeMissingCopy,
   findActiveStandby,
   findChangedVolumesProblem,
   findFailoverCopy,
@@ -26,8 +27,11 @@ const allowedPauseDebtMs = 3_000;
 const maxRetryMs = 30_000;
 
 /** Returns the time from the start of the last refresh to the start of the next. */
-export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, { pauseDebtMs = 0, error }: Standby): number {
-  const delayMs = error === undefined ? intervalMs : Math.min(intervalMs, maxRetryMs);
+export function getRefreshDelayMs(
+  { intervalMs }: StandbyPolicy,
+  { pauseDebtMs = 0, error, isMissing }: Standby,
+): number {
+  const delayMs = error === undefined && isMissing !== true ? intervalMs : Math.min(intervalMs, maxRetryMs);
   return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
 }
 
@@ -43,7 +47,7 @@ interface ReplicaState {
   readonly copy: CompleteStandby | undefined;
   /** The reason why a failover is impossible, or else the error of the last refresh. */
   readonly error: string | undefined;
-  /** Set if there is a copy, but the replica could not switch to it. */
+  /** Set if the copy was deleted, or if the replica could not switch to it. */
   readonly isBlocked: boolean;
 }
 
@@ -53,12 +57,14 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     const source = findSource(view, service, slot);
     if (source === undefined) return [];
     const [active, copy] = [findActiveStandby(view, service, slot), findFailoverCopy(view, service, source)];
-    if (active === undefined && copy === undefined) return [];
+    const missing = copy === undefined ? describeMissingCopy(view, service, source) : undefined;
+    if (active === undefined && copy === undefined && missing === undefined) return [];
     const isReserved =
       copy?.isInstalling === true || (service.move?.slot === slot && service.move.endedAt === undefined);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
-    const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? active?.error;
-    return [{ source, active, copy, error, isBlocked: obstacle !== undefined }];
+    const refreshError = missing === undefined ? active?.error : [missing, active?.error ?? []].flat().join("; ");
+    const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? refreshError;
+    return [{ source, active, copy, error, isBlocked: (obstacle ?? missing) !== undefined }];
   });
 }
 

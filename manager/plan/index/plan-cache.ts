@@ -139,7 +139,10 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "standby":
       // The error of a task whose data is lost recommends a failover only while a complete copy exists.
-      if ((write.before?.capturedAt === undefined) !== (write.after?.capturedAt === undefined))
+      if (
+        (write.before?.capturedAt === undefined) !== (write.after?.capturedAt === undefined) ||
+        write.before?.isMissing !== write.after?.isMissing
+      )
         clusterIndex.queue.wakeVolumeUsers();
       return;
     case "cluster":

@@ -138,6 +138,19 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     await untilStatus(({ Target, Copy }) => Target?.Hostname === "w1" && Copy !== undefined);
   });
 
+  test("fails a dry run while the standby's node is down", async () => {
+    await world.node("w1").stop();
+    await untilStatus(({ Error: error }) => error === "node w1 is down");
+    expect(await cli("service", "failover", "--dry-run", "db")).toMatchObject({
+      exitCode: 1,
+      stdout: "",
+      stderr: expect.stringContaining("db.1 cannot fail over: node w1 is down"),
+    });
+    await world.start("w1");
+    await untilStatus(({ Obstacle }) => Obstacle === undefined);
+    expect((await cli("service", "failover", "--dry-run", "db")).exitCode).toBe(0);
+  });
+
   test("requires confirmation when the source is down, and reports how much would be lost", async () => {
     // The target must compare a changed file by content, in both generations.
     for (const text of ["tree1", "tree2", "three"]) {
@@ -163,6 +176,23 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("--yes") });
     expect(refused.stdout).toMatch(/standby copy on w1 is from .* later writes will be lost/);
     expect((await world.request("POST", "/skein/v1/services/db/failover")).body.message).toContain("confirm the loss");
+  });
+
+  test("does not offer a copy while it is missing on its node", async () => {
+    const record = world.path("w1", `skein-standby-${(await untilStatus(() => true)).Copy?.ID}`, "standby.json");
+    fs.renameSync(record, `${record}.away`);
+    await untilStatus(({ Copy }) => Copy === undefined);
+    expect((await cli("volume", "ls", "--no-size")).stdout).not.toMatch(/standby \(\w+ old\)/);
+    expect(await cli("service", "failover", "--dry-run", "db")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/w1 has no usable copy.*was deleted on w1/),
+    });
+    await until("advice without a failover", async () => {
+      const view = assertPresent(world.node("m1").node.appliedRows(), "the cluster state");
+      return !JSON.stringify(findProblems(view, Date.now())).includes("skein service failover");
+    });
+    fs.renameSync(`${record}.away`, record);
+    await untilStatus(({ Copy }) => Copy !== undefined);
   });
 
   test("does not switch to a copy that has lost a file", async () => {

@@ -1,11 +1,14 @@
 import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
-import type { StandbyDataRequest, StandbyOperation } from "../../../model/volume/standby-protocol.ts";
+import {
+  getStorageName,
+  type StandbyDataRequest,
+  type StandbyOperation,
+} from "../../../model/volume/standby-protocol.ts";
 import type { FeatureHost, SeedRequest } from "../../io/feature.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbySource } from "./source.ts";
-import { getStorageName } from "./storage.ts";
 import { StandbyTarget } from "./target.ts";
 
 type HandlerHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume" | "pullImage">;

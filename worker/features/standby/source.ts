@@ -2,6 +2,7 @@ import { readdir } from "node:fs/promises";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
 import {
   type CaptureReport,
+  getStorageName,
   type StageReport,
   type StandbyDataRequest,
   type StandbyOperation,
@@ -14,14 +15,7 @@ import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
 import { label } from "../../naming.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
-import {
-  createStorage,
-  findStorage,
-  getStorageName,
-  isDiskFullError,
-  requireSpace,
-  requireStorage,
-} from "./storage.ts";
+import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
 type SourceHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume">;

@@ -9,7 +9,11 @@ import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
-import type { StandbyDataRequest, StandbyOperation } from "../../../model/volume/standby-protocol.ts";
+import {
+  getStorageName,
+  type StandbyDataRequest,
+  type StandbyOperation,
+} from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { SeedRequest } from "../../io/feature.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
@@ -17,14 +21,7 @@ import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../..
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
 import { keepFiles, removeWithContainers, requireReplaceable } from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
-import {
-  createStorage,
-  findStorage,
-  getStorageName,
-  isDiskFullError,
-  requireSpace,
-  requireStorage,
-} from "./storage.ts";
+import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
 type Generation = "a" | "b";
@@ -214,6 +211,13 @@ export class StandbyTarget {
       throw error;
     }
   }
+}
+
+/** Lists no files, because the leader polls this. It may overlap with the calls of `StandbyTarget`. */
+export async function hasCopy(engine: Engine, id: string): Promise<boolean> {
+  const name = getStorageName(id);
+  if ((await engine.volume(name)) === undefined) return false;
+  return (await readRecord((await requireLocalVolume(engine, name)).directory)) !== undefined;
 }
 
 function getSpare(record: StandbyRecord | undefined): Generation {

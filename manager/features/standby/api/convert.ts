@@ -1,16 +1,23 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { type CompleteStandby, listCompleteStandbys } from "../../../../model/volume/standby.ts";
+import { getStorageName } from "../../../../model/volume/standby-protocol.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
-import { getNodeName, isSourceLost } from "../replica.ts";
+import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
+import { findStartProblem } from "../failover.ts";
+import { getNodeName, isSourceLost, type Source } from "../replica.ts";
 import { getRefreshDelayMs, listReplicaStates } from "../status.ts";
 
 export function describeStandbys(view: View, service: Service, now: Instant): readonly StandbyStatus[] {
   const policy = getStandbyPolicy(service.spec);
   return listReplicaStates(view, service).map(({ source, active, copy, error }) => {
     const to = (copy ?? active)?.to;
+    const obstacle = copy && findFailoverObstacle(view, service, source, copy);
+    const kept = listKeptCopies(view, service, source);
     return {
       ServiceID: service.id,
       ServiceName: service.spec.Name,
@@ -29,6 +36,30 @@ export function describeStandbys(view: View, service: Service, now: Instant): re
       ...(active?.pausedMs !== undefined && { PausedMs: active.pausedMs }),
       ...(policy && active && { IntervalSeconds: Math.ceil(getRefreshDelayMs(policy, active) / 1_000) }),
       ...(error !== undefined && { Error: error }),
+      ...(obstacle !== undefined && { Obstacle: obstacle }),
+      ...(kept.length > 0 && { KeptCopies: kept }),
     };
   });
+}
+
+function findFailoverObstacle(view: View, service: Service, source: Source, copy: CompleteStandby): string | undefined {
+  return isSourceLost(view, source)
+    ? findStartProblem(view, service, source, copy)
+    : (findServiceProblem(service) ??
+        findTargetProblem(view, service, { ...source, to: copy.to }) ??
+        findSourceProblem(view, service, source));
+}
+
+function listKeptCopies(view: View, service: Service, source: Source): NonNullable<StandbyStatus["KeptCopies"]> {
+  // "skein volume forget" drops the record of a deleted volume, so a missing record also means lost data.
+  const isLost = (standby: CompleteStandby): boolean =>
+    isSourceLost(view, standby) ||
+    standby.volumes.some((name) => view.volume(volumeId(standby.from, name)) === undefined);
+  return listCompleteStandbys(view, service.id, source.slot)
+    .filter((standby) => standby.from !== source.from && isLost(standby))
+    .map(({ id, to, capturedAt }) => ({
+      Hostname: getNodeName(view, to),
+      Volume: getStorageName(id),
+      CapturedAt: formatRfc3339(capturedAt),
+    }));
 }

@@ -5,10 +5,17 @@ import type { NodeId } from "../../../../base/id.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
+import { standbyCopyQuery } from "../../../../model/parse/node-queries.ts";
 import { parseCaptureTime } from "../../../../model/parse/standby-message.ts";
 import type { Failover } from "../../../../model/volume/standby.ts";
-import type { Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
-import { isInterruption } from "../../../io/controller/node-operations.ts";
+import {
+  type Job,
+  type LeaderPort,
+  type Plan,
+  type PlanContext,
+  runWithTimeout,
+} from "../../../io/controller/controller.ts";
+import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
 import type { EndFailover } from "../failover.ts";
 import { findFailoverProblem, findRunningFailover } from "../failover.ts";
@@ -19,6 +26,8 @@ import { findRefreshObstacle, type PlacedStandby, Refresh } from "./refresh.ts";
 
 /** Free capacity, the end of another operation and the passage of time cause no watched change. */
 const recheckMs = 5_000;
+/** Nodes do not report the volumes that store standby copies, so the leader polls for them. */
+const copyCheck = { repeatMs: 5_000, timeoutMs: 30_000 } as const;
 
 /** Lists the jobs for all standbys. A standby has one job at a time, except that a failover does not wait for it. */
 export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
@@ -27,6 +36,14 @@ export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
   const wakeTimes: Instant[] = [];
   for (const row of view.standbys()) {
     if (row.to === undefined) continue;
+    if (row.capturedAt !== undefined && isConnected(port, row.to))
+      jobs.push({
+        key: `check/${row.id}`,
+        repeatMs: copyCheck.repeatMs,
+        failure: "failed to check a standby copy",
+        logFields: { id: row.id },
+        run: (signal) => checkCopy(port, row.id, signal),
+      });
     const next = planStandby(port, { ...row, to: row.to }, context);
     if (typeof next === "number") wakeTimes.push(next);
     else jobs.push({ failure: "a step of a standby failed and will be retried", logFields: { id: row.id }, ...next });
@@ -85,6 +102,18 @@ async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: F
     outcome = { error: sanitizeText(getErrorMessage(error)) };
   }
   await port.submit({ kind: "endFailover", standbyId, outcome }, port.signal);
+}
+
+/** Records whether the copy still exists. No container uses it, so "docker volume prune --all" deletes it. */
+async function checkCopy(port: LeaderPort, standbyId: string, signal: AbortSignal): Promise<void> {
+  const { to, capturedAt, isMissing = false } = port.view().standby(standbyId) ?? {};
+  if (to === undefined || capturedAt === undefined) return;
+  const query = { query: standbyCopyQuery, request: standbyId };
+  const hasCopy = await runWithTimeout(port.clock, copyCheck.timeoutMs, signal, (timeout) =>
+    runQuery(port, to, query, timeout),
+  );
+  if (hasCopy === undefined || hasCopy !== isMissing) return;
+  await port.submit({ kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy, capturedAt } }, signal);
 }
 
 async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
