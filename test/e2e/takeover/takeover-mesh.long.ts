@@ -121,6 +121,7 @@ beforeAll(async () => {
     swarm,
     skein,
     timeoutMs,
+    monitorMs: 5_000,
     state: { phase: "swarm", nodes: { [id]: { ssh: "vm", isActive: true } }, services: [], ids: { [id]: skeinId } },
     save: async (change) => void Object.assign(takeover.state, change),
     confirmLock: async () => undefined,
