@@ -396,6 +396,15 @@ it("does not wait for a service that had no running task in Swarm", async () => 
   expect(await world.run("start")).toMatch(/services are running in Skein\.$/);
 });
 
+it("prints no new line when only the countdown to a restart changes", async () => {
+  const world = new FakeTakeover();
+  world.deploy(createSpec("web", 1), ["m1"]);
+  world.findFailure = () => `restarting in ${100 - world.now / 1_000}s, attempt 1: exit 1`;
+  expect((await world.run("start")).match(/^Waiting .*/gm)).toEqual([
+    "Waiting for the services to start in Skein: web: 0 of 1 tasks are running (exit 1)",
+  ]);
+});
+
 it("takeover finish warns about each service that no longer runs", async () => {
   const { world } = createWorld();
   await world.run("start");

@@ -98,6 +98,7 @@ async function interruptWithCtrlC(command: Command, titles: readonly string[]): 
     const { code, output } = await run(line, (text, kill) => isStep(text, title) && kill("SIGINT"));
     // The terminal's signal also ends ssh, which the command may notice first.
     expect([130, 1], output).toContain(code);
+    expect(output).toMatch(/services may be down|The services are running in/);
     line = getAdvisedCommand(output);
   }
   const { code, output } = await run(line);
