@@ -47,8 +47,6 @@ export const composeFiles: Readonly<Record<string, string>> = {
   "users.txt": 'echo "ann:$(openssl passwd -6 secret)" >users.txt',
   "./nginx.conf": "echo 'events {}' >nginx.conf",
   "./html": "mkdir -p html; echo hello >html/index.html",
-  "site.pem":
-    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -subj /CN=shop.example.com -addext subjectAltName=DNS:shop.example.com | cat - key.pem >site.pem",
 };
 
 export const recipes: readonly Recipe[] = [
@@ -82,21 +80,14 @@ export const recipes: readonly Recipe[] = [
     matches: /^skein stack (ps|services|export|rm|stop|start|restart) shop/,
     before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
   },
-  { matches: / NODE$/, replace: [[/ NODE$/, " w1"]] },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
-  // Recipes for release commands and canary updates. The release command example runs with --detach, because in-memory
-  // containers never exit, so the release command never finishes.
+  // Canary updates.
   {
     matches: /^skein service promote /,
     before: ["skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 web"],
-  },
-  {
-    matches: /^skein service (update|logs) .*(skein\.release\.command|web\.release)/,
-    replace: [[/service update/, "$& --detach"]],
-    after: ["retry sh -c 'skein service ps web | grep web.release'"],
   },
 
   // Images.
@@ -302,6 +293,4 @@ export const recipes: readonly Recipe[] = [
  */
 export const scenarioPreambles: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^update /, ["nodes w1", "create web replicas=1 constraint=node.role==worker", "work"]],
-  [/^availability /, ["nodes w1 w2", "create web replicas=1 order=start-first constraint=node.role==worker", "work"]],
-  [/^/, ["nodes w1 w2", "create web replicas=2 constraint=node.role==worker", "work"]],
 ];

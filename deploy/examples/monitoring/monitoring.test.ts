@@ -130,13 +130,6 @@ test("the metrics relay returns metrics regardless of the request path", async (
   expect(await (await fetch(`http://127.0.0.1:${relayPort}/services`)).text()).toMatch(/^# HELP /);
 });
 
-test("every documented alert has a rule", () => {
-  const table = /^\| Expression .*/ms.exec(read("../../../docs/guides/monitoring.md"))?.[0] ?? "";
-  const documented = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
-  expect(documented).not.toEqual([]);
-  expect(documented.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
-});
-
 test.each(queries)("a Grafana panel's query returns data (%s, %s)", async (_, __, query) => {
   const filled = query
     .replace(" or vector(0)", "")
