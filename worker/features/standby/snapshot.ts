@@ -36,7 +36,7 @@ export class VolumeSnapshot {
   /** Copies the settled entries of a scan while the task runs. */
   async stage(paths: SnapshotPaths, { changes }: Scan, signal: AbortSignal): Promise<void> {
     await mkdir(paths.snapshot, { recursive: true });
-    this.#forgetAllExcept(changes.versions);
+    this.#forgetAllExcept(changes.unchangedVersions);
     const others = changes.others.filter(({ isSettled }) => isSettled);
     if (!(await copyEntries(paths, { paths: changes.settledPaths, others }, signal))) {
       await mirrorLocally(paths.volume, paths.snapshot, { isFinal: false, hasHoles: changes.hasHoles, signal });
@@ -50,10 +50,11 @@ export class VolumeSnapshot {
    * changes the volume's fingerprint.
    */
   async capture(paths: SnapshotPaths, signal: AbortSignal): Promise<VolumeListing & { readonly isSettled: boolean }> {
-    const options = { isLive: false, settledBefore: Number.POSITIVE_INFINITY, signal };
+    // No entry counts as settled, because collecting the versions would lengthen the pause.
+    const options = { isLive: false, settledBefore: Number.NEGATIVE_INFINITY, signal };
     const { changes, listing } = await findChanges(paths.volume, this.#copiedVersions, options);
     // The changed files do not count as copied. They may have dirty pages, to which a task can write unnoticed.
-    this.#forgetAllExcept(changes.versions);
+    this.#forgetAllExcept(changes.unchangedVersions);
     // Only rsync's comparison of the whole volume recreates all hard links.
     const wasIncomplete = this.#needsFullComparison || changes.hasHardLinks;
     this.#needsFullComparison = true;
@@ -75,8 +76,8 @@ export class VolumeSnapshot {
     if (files.length > 0) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
   }
 
-  #forgetAllExcept(versions: ReadonlySet<string>): void {
-    this.#copiedVersions = new Set([...this.#copiedVersions].filter((version) => versions.has(version)));
+  #forgetAllExcept(unchangedVersions: readonly string[]): void {
+    if (unchangedVersions.length < this.#copiedVersions.size) this.#copiedVersions = new Set(unchangedVersions);
   }
 }
 

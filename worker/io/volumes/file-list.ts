@@ -58,26 +58,31 @@ export async function listVolumeFiles(
   const { child, exit } = spawnInVolume(directory, command, { access: "ro", signal });
   const hash = createHash("sha256");
   let [bytes, diskBytes, entryCount] = [0, 0, 0];
-  for await (const record of splitRecords(assertPresent(child.stdout, "the output of find"))) {
-    // Exclude the block count from the file's version string. The count can change when the kernel writes cached data
-    // to disk.
-    const [, blocks, version = "", type = "", changedAt, size, links, path = ""] = recordPattern.exec(record) ?? [];
-    // For the root directory, hash only the type and inode number. Docker Engine changes that directory's owner
-    // whenever it creates a container.
-    hash.update(path === "" ? version.split(" ", 2).join() : version, pathEncoding).update("\0");
-    const linkCount = type === "f" ? Math.max(1, Number(links)) : 1;
-    diskBytes += (Number(blocks) * 512) / linkCount;
-    entryCount += 1;
-    if (type === "f") bytes += Number(size) / linkCount;
-    onEntry?.({
-      type,
-      hasHardLinks: type !== "d" && links !== "1",
-      path,
-      version,
-      changedAtMs: Number(changedAt) * 1_000,
-      bytes: Number(size),
-      diskBytes: Number(blocks) * 512,
-    });
+  // One promise and one hash update for each record would take longer than `find` does.
+  for await (const records of splitBatches(assertPresent(child.stdout, "the output of find"))) {
+    let hashed = "";
+    for (const record of records) {
+      // Exclude the block count from the file's version string. The count can change when the kernel writes cached data
+      // to disk.
+      const [, blocks, version = "", type = "", changedAt, size, links, path = ""] = recordPattern.exec(record) ?? [];
+      // For the root directory, hash only the type and inode number. Docker Engine changes that directory's owner
+      // whenever it creates a container.
+      hashed += `${path === "" ? version.split(" ", 2).join() : version}\0`;
+      const linkCount = type === "f" ? Math.max(1, Number(links)) : 1;
+      diskBytes += (Number(blocks) * 512) / linkCount;
+      entryCount += 1;
+      if (type === "f") bytes += Number(size) / linkCount;
+      onEntry?.({
+        type,
+        hasHardLinks: type !== "d" && links !== "1",
+        path,
+        version,
+        changedAtMs: Number(changedAt) * 1_000,
+        bytes: Number(size),
+        diskBytes: Number(blocks) * 512,
+      });
+    }
+    hash.update(hashed, pathEncoding);
   }
   const result = await exit;
   signal.throwIfAborted();
@@ -90,11 +95,15 @@ const maxRecordLength = 65_536;
 
 /** Yields the NUL-terminated records of a stream. */
 export async function* splitRecords(stream: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  for await (const records of splitBatches(stream)) yield* records;
+}
+
+async function* splitBatches(stream: AsyncIterable<Buffer>): AsyncGenerator<readonly string[]> {
   let rest = "";
   for await (const chunk of stream) {
     const records = (rest + chunk.toString(pathEncoding)).split("\0");
     rest = records.pop() ?? "";
     if (rest.length > maxRecordLength) throw new Error("a path in the volume is too long");
-    yield* records;
+    yield records;
   }
 }

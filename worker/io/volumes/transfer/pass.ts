@@ -19,6 +19,8 @@ interface ChangedFiles {
   readonly paths: string[];
   /** The changed files that are also in `versions`. */
   readonly settledPaths: string[];
+  /** The versions that are still the same as in `copiedVersions`. */
+  readonly unchangedVersions: string[];
   /** The changed directories, symbolic links and special files. */
   readonly others: { readonly path: string; readonly isDirectory: boolean; readonly isSettled: boolean }[];
   /** Whether any entry has several hard links, even an unchanged entry. */
@@ -79,6 +81,7 @@ export async function findChanges(
   const changes: ChangedFiles = {
     paths: [],
     settledPaths: [],
+    unchangedVersions: [],
     others: [],
     hasHardLinks: false,
     bytes: 0,
@@ -94,7 +97,7 @@ export async function findChanges(
       changes.hasHardLinks ||= hasHardLinks;
       const isSettled = changedAtMs < settledBefore && changes.versions.size < maxTrackedFiles;
       if (isSettled) changes.versions.add(version);
-      if (copiedVersions?.has(version) === true) return;
+      if (copiedVersions?.has(version) === true) return void changes.unchangedVersions.push(version);
       if (type !== "f") return void changes.others.push({ path, isDirectory: type === "d", isSettled });
       changes.paths.push(path);
       if (isSettled) changes.settledPaths.push(path);
