@@ -1,10 +1,11 @@
 import { mkdirSync } from "node:fs";
 import { loadavg } from "node:os";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
-import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
-import { docker, engine, eventually, lab, skein } from "../harness/cluster.ts";
+import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-responses.ts";
+import { docker, dockerCommand, engine, eventually, lab, skein } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer, query } from "./postgres-client.ts";
 import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
@@ -67,6 +68,18 @@ async function countTransactions(name: string): Promise<string> {
   return `${count} transactions with a mean latency of ${latency} ms`;
 }
 
+/** Returns the times since `startedAt` at which the container and PostgreSQL reached each step of their start. */
+async function describeStart(host: string, container: string, startedAt: number): Promise<string> {
+  const since = (time: string | undefined): number => Date.parse(time ?? "") - startedAt;
+  const [{ Created, State }] = JSON.parse(await engine(host, "inspect", container));
+  const logs = ["--host", `unix://${lab.host(host).engineSocket}`, "logs", "--timestamps", container];
+  const { stdout, stderr } = await run([dockerCommand(), ...logs]);
+  const steps = ["starting PostgreSQL", "redo starts", "redo done", "ready to accept"].map(
+    (text) => `${text} ${since(new RegExp(`^(\\S+) .*${text}`, "m").exec(stdout + stderr)?.[1])}`,
+  );
+  return [`created ${since(Created)}`, `started ${since(State.StartedAt)}`, ...steps].join(", ");
+}
+
 /** Fills the volume, and returns the time from `docker run` to the first query after a crash under load. */
 async function measurePlainStart(name: string): Promise<number> {
   const start = async (): Promise<string> => {
@@ -78,7 +91,9 @@ async function measurePlainStart(name: string): Promise<number> {
   await execInService("w1", "plain", ..."pgbench -i -q -I dtGp -s 67".split(" "));
   await execInService("w1", "plain", ..."pgbench -n -R 200 -T 10".split(" "));
   await engine("w1", "rm", "--force", "plain");
+  const startedAt = Date.now();
   const ms = await measureMs(start);
+  report(`steps of the plain start in ms: ${await describeStart("w1", "plain", startedAt)}`);
   await engine("w1", "rm", "--force", "plain");
   return ms;
 }
@@ -151,7 +166,13 @@ describe.each(fileSystems)("on %s", (type) => {
     }
     await disks[0]?.cutPower();
     await untilStandby(name, ({ IsSourceLost }) => IsSourceLost);
+    const startedAt = Date.now();
     const ms = await measureSwitch(name, "w2", "service failover --yes --quiet");
+    const path = `/skein/v1/services/${name}/failover`;
+    const { StartedAt, EndedAt = "" } = (await tryGetJson(lab.host("m1").skeinSocket, path, 5_000)) as ServiceFailover;
+    const switchSteps = `requested ${Date.parse(StartedAt) - startedAt}, installed ${Date.parse(EndedAt) - startedAt}`;
+    const startSteps = await describeStart("w2", await findContainer("w2", name), startedAt);
+    report(`steps of the failover in ms: ${switchSteps}, ${startSteps}`);
     report(`${type}, database: first query ${ms} ms after the failover command`);
     if (type !== fileSystems[0]) await docker("m1", "service", "rm", name);
   });

@@ -231,7 +231,7 @@ export function unlock(host: string, key: string): Promise<Output> {
   return lab.exec(host, ["docker", "swarm", "unlock"], `${key}\n`);
 }
 
-function dockerCommand(): string {
+export function dockerCommand(): string {
   return ["/usr/local/bin/docker", "/usr/bin/docker"].find((path) => existsSync(path)) ?? "docker";
 }
 
