@@ -25,6 +25,8 @@ export interface OutsideDataReport {
 
 /** Volumes with this label are temporary, and nodes do not report them. */
 export const stagingLabel = "skein.staging";
+/** Label on a deleted volume that the engine has created again for a task's container. The value is the task's ID. */
+export const recreatedForLabel = "skein.recreated-for";
 /** Label on a volume that a move has created on the target node. The value is the move's ID. */
 export const movedByLabel = "skein.moved-by";
 

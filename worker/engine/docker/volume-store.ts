@@ -8,7 +8,7 @@ import { isAnonymousVolumeName, type ReportedVolume, type VolumeContent } from "
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
-import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
@@ -82,14 +82,19 @@ export class DockerVolumeStore implements VolumeStore {
         for (const volume of emptyVolumes)
           if (!(await isEmpty(getVolumeDirectory(volume)))) emptyVolumes.delete(volume);
         if (emptyVolumes.size > 0) mountedVolumeNames ??= await this.#listMountedVolumes();
-        yield listedVolumes.map((volume) => {
-          const contentIfEmpty = mountedVolumeNames?.has(volume.Name) === true ? "mounted" : "empty";
-          const mark = marks.get(volume.Name);
-          return {
-            ...convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data"),
-            ...(mark && { mark }),
-          };
-        });
+        // The worker is about to remove such a volume. If it were reported, the leader would forget the deleted data.
+        const isRecreated = (volume: ListedVolume): boolean =>
+          emptyVolumes.has(volume) && volume.Labels?.[recreatedForLabel] !== undefined;
+        yield listedVolumes
+          .filter((volume) => !isRecreated(volume))
+          .map((volume) => {
+            const contentIfEmpty = mountedVolumeNames?.has(volume.Name) === true ? "mounted" : "empty";
+            const mark = marks.get(volume.Name);
+            return {
+              ...convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data"),
+              ...(mark && { mark }),
+            };
+          });
         const isWatchingFiles = emptyVolumes.size > 0;
         // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
         const delayMs = isWatchingFiles ? Math.max(emptyCheckIntervalMs, 30 * emptyVolumes.size) : relistIntervalMs;

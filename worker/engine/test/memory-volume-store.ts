@@ -20,6 +20,10 @@ export class MemoryVolumeStore implements VolumeStore {
     this.#changed = Promise.withResolvers();
   }
 
+  has(name: string): boolean {
+    return this.#contents.has(name);
+  }
+
   async id(): Promise<string> {
     return this.#id;
   }

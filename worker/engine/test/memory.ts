@@ -465,9 +465,11 @@ export class MemoryEngine implements Engine {
   #ensureVolumes(plan: ContainerPlan): void {
     for (const { Source = "", VolumeOptions } of getNamedVolumeMounts(plan)) {
       const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
+      // A volume that a test has put into the store exists already, so it does not get the mount's labels.
+      const labels = this.volumeStore.has(Source) ? {} : (VolumeOptions?.Labels ?? {});
       if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
       if (!this.#volumes.has(Source))
-        this.#addVolume(Source, { driver: Name || "local", options: Options, labels: VolumeOptions?.Labels ?? {} });
+        this.#addVolume(Source, { driver: Name || "local", options: Options, labels });
       else if (this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, Source, "_data")).length > 0)
         this.volumeStore.set(Source, "data");
     }

@@ -97,7 +97,9 @@ export class ContainerActions {
     await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
-      const container = await this.#createOrFindContainer(plan, task, waitSignal);
+      const container = await this.#volumes.createWithExistingData({ plan, task, hostname }, (labeledPlan) =>
+        this.#createOrFindContainer(labeledPlan, task, waitSignal),
+      );
       const { id } = container;
       if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
       if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, formatHostsFile(plan, id));

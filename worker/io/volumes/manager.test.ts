@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
@@ -159,4 +159,18 @@ test("rejects a task whose volume was deleted or superseded before the leader re
   expect(harness.leader.lastOf("t2")?.error).toContain("is an old copy");
   harness.leader.change([expecting("t3", 6)]);
   await harness.untilState("t3", "running");
+});
+
+test("rejects a task whose volume is deleted between the check and the creation of the container", async () => {
+  await engine.createVolume("data", {});
+  const create = engine.create.bind(engine);
+  vi.spyOn(engine, "create").mockImplementation(async (plan) => {
+    await engine.removeVolume("data");
+    return await create(plan);
+  });
+  const expectedVolumes = [{ name: "data", hasData: true, decidedAt: 0 }];
+  harness.leader.assign(mounting("t1", undefined, { volumeStoreId: await engine.volumeStore.id(), expectedVolumes }));
+  await harness.untilState("t1", "rejected");
+  expect(harness.leader.lastOf("t1")?.error).toContain("volume data was deleted");
+  expect([await engine.volume("data"), await engine.list(label.managed)]).toEqual([undefined, []]);
 });

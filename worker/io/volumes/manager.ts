@@ -1,7 +1,9 @@
 import { EngineError } from "../../../base/docker/error.ts";
 import { precondition } from "../../../base/error.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { label } from "../../naming.ts";
@@ -70,6 +72,34 @@ export class VolumeManager {
   }
 
   /**
+   * Calls `create` to create the task's container. A volume can be deleted after `reconcile` has checked it, and the engine
+   * then creates an empty volume without an error. This method removes that volume and the container, and throws
+   * PRECONDITION.
+   */
+  async createWithExistingData<Container extends { readonly id: string }>(
+    { plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">,
+    create: (plan: ContainerPlan) => Promise<Container>,
+  ): Promise<Container> {
+    const names = listRequiredVolumes(plan, task);
+    if (names.length === 0) return await create(plan);
+    // The engine applies a mount's labels only if it creates the volume.
+    const addLabel = (mount: Mount): Mount => {
+      if (mount.Type !== "volume" || !names.includes(mount.Source ?? "")) return mount;
+      const Labels = { ...mount.VolumeOptions?.Labels, [recreatedForLabel]: task.id };
+      return { ...mount, VolumeOptions: { ...mount.VolumeOptions, Labels } };
+    };
+    const ContainerSpec = { ...plan.spec.ContainerSpec, Mounts: (plan.spec.ContainerSpec.Mounts ?? []).map(addLabel) };
+    const container = await create({ ...plan, spec: { ...plan.spec, ContainerSpec } });
+    const recreated: string[] = [];
+    for (const name of names)
+      if ((await this.#engine.volume(name))?.labels[recreatedForLabel] === task.id) recreated.push(name);
+    if (recreated.length === 0) return container;
+    await this.#engine.remove(container.id);
+    for (const name of recreated) await this.#engine.removeVolume(name);
+    throw precondition(`volume ${recreated.join(", ")} was deleted on node ${hostname}`);
+  }
+
+  /**
    * Checks the volumes of a pinned task, which runs on this node because its data is stored here. Throws PRECONDITION
    * if the task would start without that data, or could corrupt the data.
    */
@@ -80,14 +110,9 @@ export class VolumeManager {
       );
     }
     // The leader may have placed the task before it received this node's latest volume report.
-    for (const { name, hasData, decidedAt } of task.expectedVolumes ?? []) {
-      const hasOptions = plan.spec.ContainerSpec.Mounts?.some(
-        ({ Source, VolumeOptions }) =>
-          Source === name && VolumeOptions?.DriverConfig?.Options?.["device"] !== undefined,
-      );
+    for (const { name, decidedAt } of task.expectedVolumes ?? []) {
       const found = await this.#engine.volumeStore.find(name);
-      // A volume that only points to a device is recreated when its options change.
-      if (hasData && hasOptions !== true && found === undefined)
+      if (found === undefined && listRequiredVolumes(plan, task).includes(name))
         throw precondition(`volume ${name} was deleted on node ${hostname}`);
       if (found?.mark?.isSuperseded === true && found.mark.at > decidedAt)
         throw precondition(`volume ${name} on node ${hostname} is an old copy`);
@@ -118,6 +143,16 @@ export class VolumeManager {
     }
     await this.#engine.removeVolume(name);
   }
+}
+
+/** Returns the volumes that must already exist, because they hold the task's data. */
+function listRequiredVolumes({ spec }: ContainerPlan, { expectedVolumes = [] }: TaskItem): readonly string[] {
+  // A volume that only points to a device is recreated when its options change.
+  const hasDevice = (name: string): boolean =>
+    (spec.ContainerSpec.Mounts ?? []).some(
+      ({ Source, VolumeOptions }) => Source === name && VolumeOptions?.DriverConfig?.Options?.["device"] !== undefined,
+    );
+  return expectedVolumes.filter(({ name, hasData }) => hasData && !hasDevice(name)).map(({ name }) => name);
 }
 
 const renameHint = "use a different volume name in the service";
