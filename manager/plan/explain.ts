@@ -1,4 +1,5 @@
 import { getErrorMessage } from "../../base/error.ts";
+import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { findSchemaViolation } from "../../model/compat/node-schema.ts";
 import { getQuarantineReason } from "../../model/compat/tasks.ts";
@@ -24,7 +25,11 @@ import { buildGroup } from "./reconcile/rebalance.ts";
  * This function is slow, because it recomputes the load of every node. It runs only on user request and never in a
  * planning cycle.
  */
-export function explainService(view: View, service: Service): readonly NodePlacementResult[] {
+export function explainService(
+  view: View,
+  service: Service,
+  { ignoresVolumes = false }: { readonly ignoresVolumes?: boolean } = {},
+): readonly NodePlacementResult[] {
   const quarantineReasons = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
   const quarantine = quarantineReasons.find((reason) => reason !== undefined);
   let evaluate: ((node: Node) => NodePlacementResult) | undefined;
@@ -35,7 +40,7 @@ export function explainService(view: View, service: Service): readonly NodePlace
     const cause = quarantine ?? getQuarantineReason(node.status?.message);
     if (cause !== undefined) return reject(cause);
     try {
-      evaluate ??= createNodeEvaluator(view, service);
+      evaluate ??= createNodeEvaluator(view, service, ignoresVolumes);
       return evaluate(node);
     } catch (error) {
       // The planner would fail on this node too, so report the error as the reason.
@@ -68,7 +73,11 @@ function getNextTaskRequirements(view: View, service: ConfiguredService) {
   return { requirements, clusterIndex, serviceLoad };
 }
 
-function createNodeEvaluator(view: View, service: Service): (node: Node) => NodePlacementResult {
+function createNodeEvaluator(
+  view: View,
+  service: Service,
+  ignoresVolumes: boolean,
+): (node: Node) => NodePlacementResult {
   // During a held update, only a release task or a canary task gets the new spec.
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const isNewSpec = waiting.length > 0 && !waiting.some(isReplica);
@@ -76,8 +85,8 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
   const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, next);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
-  const waitingSlotsByNode = getSlotsAwaitingVolumeNode(service, view);
-  const unlocatedVolumeReasons = getVolumeWaitReasons(service, view);
+  const waitingSlotsByNode = ignoresVolumes ? new Map<NodeId, number[]>() : getSlotsAwaitingVolumeNode(service, view);
+  const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);

@@ -10,7 +10,6 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -269,9 +268,7 @@ export class Leader implements ManagerBackend {
   }
 
   explain(service: Service, { ignoresVolumes = false }: ExplainOptions = {}): readonly NodePlacementResult[] {
-    if (!ignoresVolumes) return explainService(this.view(), service);
-    const Labels = { ...service.spec.Labels, [volumeAffinityLabel]: "off" };
-    return explainService(this.view(), { ...service, spec: { ...service.spec, Labels } });
+    return explainService(this.view(), service, { ignoresVolumes });
   }
 
   getComponent<Component>(create: (port: ComponentPort) => Component): Component {

@@ -32,6 +32,7 @@ const stateChunks: StateChunk[] = [];
 const credentials = { AccessKeyId: "id", SecretAccessKey: "s3cr3t" };
 let managers: TestNode[];
 let follower: TestNode;
+let dataNode: TestNode | undefined;
 let restrictedApi: Api;
 let caller: Caller;
 let key: string;
@@ -125,8 +126,9 @@ beforeAll(async () => {
   const nodes = await startSwarm(cluster, 3, 1);
   managers = nodes.slice(0, 3);
   follower = assertPresent(managers[2], "m3");
+  dataNode = nodes[3];
   for (const name of ["shop_data", "bank_data"]) {
-    nodes[3]?.engine.volumeStore.set(name, "data");
+    dataNode?.engine.volumeStore.set(name, "data");
     node.volumes.set(name, 1);
   }
   await until("the volumes", async () => (await get("/volumes")).length === 2);
@@ -345,6 +347,20 @@ test("finishes a restore that the previous leader started", async () => {
   await leader.stop();
   isStalled = false;
   expect(await waitForRun(id)).toMatchObject({ State: "complete", PreviousVolumes: [`shop_data.before-${id}`] });
+});
+
+test("finds a node for the recovery of a deleted volume while an update is held", async () => {
+  const { Spec, Version } = (await follower.request("GET", "/services/bank_postgres")).body;
+  Object.assign(Spec.Labels, { "skein.release.command": "migrate", "skein.release.wait-for": "absent" });
+  Spec.TaskTemplate.ContainerSpec.Env = ["VERSION=2"];
+  expect((await follower.request("POST", `/services/bank_postgres/update?version=${Version.Index}`, Spec)).status).toBe(200);
+  const { engine } = assertPresent(dataNode, "the worker");
+  engine.volumeStore.set("bank_data", undefined);
+  for (const { id } of (await engine.volume("bank_data"))?.users ?? []) await engine.remove(id);
+  await until("the waiting task", async () =>
+    JSON.stringify((await follower.request("GET", "/tasks")).body).includes("service recover bank_postgres"),
+  );
+  expect(await post("/services/bank_postgres/recover", { DryRun: true })).toMatchObject({ status: 200 });
 });
 
 test("records the requests in the audit log, and reveals no secret in any response or log", async () => {
