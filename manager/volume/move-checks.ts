@@ -25,6 +25,7 @@ import {
   getNextTask,
   getTemplateNode,
   getVolumeNames,
+  isDetached,
 } from "./copies.ts";
 import { VolumeLocator } from "./locator.ts";
 
@@ -200,10 +201,13 @@ export function listOldCopiesToKeep(
   });
 }
 
-/** Returns the volume's current copy if a user has deleted it. The copy that a failed move has installed must then stay. */
-export function findDeletedSource(view: View, name: string): Volume | undefined {
-  const copies = [...view.volumesNamed(name)].filter(mayHoldLocalData);
-  return copies.every(({ isDeleted }) => isDeleted === true) ? copies[0] : undefined;
+/**
+ * Returns a current copy of the volume that was deleted, or whose node is down or removed. The copy that a failed move has
+ * installed must then stay.
+ */
+export function findLostSource(view: View, name: string): Volume | undefined {
+  const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
+  return [...view.volumesNamed(name)].filter(mayHoldLocalData).find(isLost);
 }
 
 /** Checks whether an active move can continue, and returns the reason if it cannot. */

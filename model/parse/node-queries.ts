@@ -94,6 +94,11 @@ export const volumeMarkQuery = new NodeQuery<MarkRequest, void>("volume-mark", i
 export const moveProgressQuery = new NodeQuery<string, MoveProgress>("volume-move-progress", parseMoveProgress);
 /** Takes a list of host paths, and returns the paths that do not exist on the node. */
 export const missingPathsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-paths", parseStrings);
+/** Takes a list of volume names, and returns the volumes that do not exist on the node. */
+export const missingVolumesQuery = new NodeQuery<readonly string[], readonly string[]>(
+  "volume-move-missing",
+  parseStrings,
+);
 export const outsideDataQuery = new NodeQuery<VolumesQuery, OutsideDataReport>(
   "volume-move-outside-data",
   parseOutsideDataReport,

@@ -66,9 +66,7 @@ export async function reportMove(
   });
   const task = `${service.Spec.Name}.${result.Slot}`;
   if (result.State === "failed")
-    throw new CliError(
-      escapeLine(`failed to move ${task}: ${result.Error}. The move left the data on ${result.From}.`),
-    );
+    throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The replica stays on ${result.From}.`));
   if (result.State !== "completed") return 0;
   const downtimeMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
   terminal.printLine(

@@ -31,7 +31,7 @@ import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
-  findDeletedSource,
+  findLostSource,
   findMoveProblem,
   findServiceProblem,
   findSourceProblem,
@@ -280,7 +280,7 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   // volume use`, or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   // With `replacedBy`, the error of the waiting task offers this copy, and a failover keeps it under another name.
-  const source = findDeletedSource(draft, copy.name);
+  const source = findLostSource(draft, copy.name);
   const kept = {
     ...(source && { replacedBy: source.hostname }),
     ...omit(copy, ["reservedBy", "expiresAt", "fingerprint"]),

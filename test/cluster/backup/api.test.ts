@@ -353,7 +353,9 @@ test("finds a node for the recovery of a deleted volume while an update is held"
   const { Spec, Version } = (await follower.request("GET", "/services/bank_postgres")).body;
   Object.assign(Spec.Labels, { "skein.release.command": "migrate", "skein.release.wait-for": "absent" });
   Spec.TaskTemplate.ContainerSpec.Env = ["VERSION=2"];
-  expect((await follower.request("POST", `/services/bank_postgres/update?version=${Version.Index}`, Spec)).status).toBe(200);
+  expect((await follower.request("POST", `/services/bank_postgres/update?version=${Version.Index}`, Spec)).status).toBe(
+    200,
+  );
   const { engine } = assertPresent(dataNode, "the worker");
   engine.volumeStore.set("bank_data", undefined);
   for (const { id } of (await engine.volume("bank_data"))?.users ?? []) await engine.remove(id);

@@ -148,6 +148,37 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(listVolumes("w2").filter((name) => /late|skein-move/.test(name))).toEqual([]);
   });
 
+  test("keeps the new copy if the move fails before the source has reported that its volume was deleted", async () => {
+    await world.createService("gone");
+    const { engine } = world.node("w1");
+    const { verify } = MoveSource.prototype;
+    const volume = vi.spyOn(engine, "volume");
+    const discard = vi.spyOn(MoveTarget.prototype, "discard");
+    const report = vi.spyOn(engine.volumeStore, "set");
+    vi.spyOn(MoveSource.prototype, "verify").mockImplementation(async function (this: MoveSource, ...values) {
+      world.node("w2").engine.volumeStore.set("gone_data", "data");
+      report.mockImplementation(() => undefined);
+      vi.spyOn(engine.volumeStore, "find").mockResolvedValue(undefined);
+      for (const { id } of (await engine.volume("gone_data"))?.users ?? []) await engine.remove(id);
+      await engine.removeVolume("gone_data");
+      return await verify.apply(this, values).finally(() => volume.mockClear());
+    });
+    expect(await world.move("gone", "w2")).toMatchObject({ State: "failed" });
+    await until("the cleanup to begin", async () => volume.mock.calls.length + discard.mock.calls.length > 0);
+    report.mockRestore();
+    engine.volumeStore.set("gone_data", undefined);
+    await until("the end of the cleanup", async () => (await world.copies("gone_data"))["w2"]?.Reserved !== true);
+    expect(fs.existsSync(world.path("w2", "gone_data", "base"))).toBe(true);
+    await until("the advice", async () =>
+      (await cli("service", "ps", "--no-trunc", "gone")).stdout.includes("use gone_data --node w2"),
+    );
+    expect(await cli("volume", "use", "gone_data", "--node", "w2")).toMatchObject({
+      exitCode: 0,
+      stdout: "gone_data\n",
+    });
+    await world.untilRunningOn("gone", "w2");
+  });
+
   test("fails before stopping the task if the target node cannot pull the image, lacks disk space or already has data in the volume", async () => {
     await world.createService("early");
     const { engine } = world.node("w2");
@@ -234,7 +265,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     world.node("w2").engine.failNext("create", new EngineError("refused", "no such runtime"));
     expect(await cli("service", "move", "back", "--to", "w2")).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringMatching(/did not start on w2: no such runtime.*The move left the data on w1/),
+      stderr: expect.stringMatching(/did not start on w2: no such runtime.*The replica stays on w1/),
     });
     await world.untilRunningOn("back", "w1");
     expect(fs.statSync(world.path("w1", "back_data")).ino).toBe(ino);

@@ -16,6 +16,7 @@ import {
   backupListQuery,
   fingerprintsQuery,
   missingPathsQuery,
+  missingVolumesQuery,
   outsideDataQuery,
   volumeMarkQuery,
 } from "../../../model/parse/node-queries.ts";
@@ -300,6 +301,8 @@ export class Storage {
         return this.#mover.getVersions(nodeId, (body as VolumesQuery).names).map(String);
       case missingPathsQuery.topic:
         return [];
+      case missingVolumesQuery.topic:
+        return (body as readonly string[]).filter((name) => !this.#getDisk(nodeId).volumes.has(name));
       case outsideDataQuery.topic:
         return { hasContainer: true };
       case volumeMarkQuery.topic: {

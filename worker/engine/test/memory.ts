@@ -468,8 +468,7 @@ export class MemoryEngine implements Engine {
       // A volume that a test has put into the store exists already, so it does not get the mount's labels.
       const labels = this.volumeStore.has(Source) ? {} : (VolumeOptions?.Labels ?? {});
       if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
-      if (!this.#volumes.has(Source))
-        this.#addVolume(Source, { driver: Name || "local", options: Options, labels });
+      if (!this.#volumes.has(Source)) this.#addVolume(Source, { driver: Name || "local", options: Options, labels });
       else if (this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, Source, "_data")).length > 0)
         this.volumeStore.set(Source, "data");
     }

@@ -1,6 +1,11 @@
 import { stat } from "node:fs/promises";
 import type { Topics } from "../../../model/node/query.ts";
-import { fingerprintsQuery, missingPathsQuery, outsideDataQuery } from "../../../model/parse/node-queries.ts";
+import {
+  fingerprintsQuery,
+  missingPathsQuery,
+  missingVolumesQuery,
+  outsideDataQuery,
+} from "../../../model/parse/node-queries.ts";
 import type { OutsideDataReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findOutsideData } from "../../io/outside-data.ts";
@@ -15,6 +20,7 @@ const queryTimeoutMs = 3_600_000;
 export function createMoveQueries(engine: Engine): Topics {
   return {
     ...missingPathsQuery.handle(findMissingPaths),
+    ...missingVolumesQuery.handle((names) => findMissingVolumes(engine, names)),
     ...outsideDataQuery.handle((query) => reportOutsideData(engine, query)),
     ...fingerprintsQuery.handle((query) => computeFingerprints(engine, query)),
   };
@@ -24,6 +30,11 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
   const isMissing = ({ code }: NodeJS.ErrnoException): boolean => code === "ENOENT" || code === "ENOTDIR";
   const results = await Promise.all(paths.map((path) => stat(path).then(() => false, isMissing)));
   return paths.filter((_, index) => results[index]);
+}
+
+async function findMissingVolumes(engine: Engine, names: readonly string[]): Promise<readonly string[]> {
+  const volumes = await Promise.all(names.map((name) => engine.volume(name)));
+  return names.filter((_, index) => volumes[index] === undefined);
 }
 
 async function reportOutsideData(engine: Engine, { serviceId, names }: VolumesQuery): Promise<OutsideDataReport> {

@@ -3,7 +3,7 @@ import { getMinimum } from "../../../../base/collections.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { mayHoldLocalData, type Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
-import { volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
+import { missingVolumesQuery, volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
@@ -18,12 +18,12 @@ import {
   type PlanContext,
   runWithTimeout,
 } from "../../../io/controller/controller.ts";
-import { isInterruption, longOperationMs, withDeadline } from "../../../io/controller/node-operations.ts";
+import { isInterruption, longOperationMs, runQuery, withDeadline } from "../../../io/controller/node-operations.ts";
 import { signMark } from "../../../io/volumes/mark-signature.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../../plan/drain-moves.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { getAvailability, isReportAwaited } from "../../../volume/copies.ts";
-import { findDeletedSource, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
+import { findLostSource, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
 import { findRetryableReturn, getStartState, returnDelaysMs } from "../move-start.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
@@ -146,11 +146,16 @@ class MovePlanner {
       return node?.status.state === "ready" && isReportAwaited(view, node);
     });
     if (isUncertain || !acceptsMoves(this.#port, nodeId)) return now + recheckMs;
+    const isLastCopy = findLostSource(view, name) !== undefined;
     const operation: MoveOperation =
-      moveId === undefined
-        ? { kind: "expire", name, fingerprint }
-        : { kind: "discard", moveId, name, isLastCopy: findDeletedSource(view, name) !== undefined };
+      moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name, isLastCopy };
+    const currentCopies = [...view.volumesNamed(name)].filter(
+      (other) => other.content === "data" && mayHoldLocalData(other),
+    );
     return this.#addJob(`${id}/${moveId}`, async () => {
+      // A move fails as soon as its source is gone, which is before the cluster state shows the loss.
+      if (moveId !== undefined && !isLastCopy && !(await this.#stillExist(currentCopies)))
+        return await this.#port.clock.sleep(recheckMs, this.#port.signal);
       const deadline = { ms: longOperationMs, signal: this.#port.signal };
       const outcome = parseRemovalOutcome(
         await withDeadline(this.#port, nodeId, deadline, (signal) =>
@@ -160,6 +165,17 @@ class MovePlanner {
       await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
       this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
     });
+  }
+
+  /** Asks the nodes of the copies. Throws if a node does not respond. */
+  async #stillExist(copies: readonly Volume[]): Promise<boolean> {
+    for (const { nodeId, name } of copies) {
+      const missing = await withDeadline(this.#port, nodeId, { ms: retryMs, signal: this.#port.signal }, (signal) =>
+        runQuery(this.#port, nodeId, { query: missingVolumesQuery, request: [name] }, signal),
+      );
+      if (missing?.includes(name) === true) return false;
+    }
+    return true;
   }
 
   /** Starts a failed return again once nothing prevents it, unless the task has started on the target after all. */
