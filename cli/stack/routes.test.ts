@@ -281,3 +281,9 @@ test.each([
   const warning = expect.stringMatching(`^shop_sso was the forward-auth service of ${users}, whose .* 503`);
   expect(await run(...line.split(" "))).toMatchObject({ exitCode: 0, stderr: users === undefined ? "" : warning });
 });
+
+test("prunes an authentication service last, even if its successor has another host", async () => {
+  await deploy(createAuthFile("sso/auth"));
+  const { stdout } = await deploy(createAuthFile("login/auth", "login").replace("sso.test", "login.test"), "--prune");
+  expect(stdout.match(/^\w+ing service \w+/gm)?.at(-1)).toBe("Removing service shop_sso");
+});

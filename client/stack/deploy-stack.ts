@@ -1,4 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
+import { listAuthServices } from "../compose/convert/route-references.ts";
 import { formatStackUrls, sharesRouteHost } from "../compose/convert/route-urls.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
@@ -25,9 +26,10 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const { api, terminal } = context;
   const { stack, plan, options } = request;
   await suggestRoutes(context, request);
-  const orphans = options.prune === true ? findOrphanedServices(await listStackServices(api, stack), request) : [];
+  const existing = options.prune === true ? await listStackServices(api, stack) : [];
+  const orphans = findOrphanedServices(existing, request);
   await requireUnusedForAuth(api, request, orphans);
-  const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request));
+  const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request, existing));
   await removeServices(
     context,
     orphans.filter((service) => !servingOrphans.includes(service)),
@@ -70,13 +72,18 @@ export function findOrphanedServices(
 
 /**
  * Whether an orphaned service should keep serving until the deploy has succeeded. That is the case if a service in the
- * file takes over one of its hosts, as after a rename. The orphan must be removed first if it holds anything that its
- * successor may need: published ports, data or reserved resources.
+ * file takes over one of its hosts, as after a rename, or if a route still uses it for `forward-auth`. The orphan must be
+ * removed first if it holds anything that its successor may need: published ports, data or reserved resources.
  */
-function servesUntilReplaced({ Spec }: Service, { stack, compose }: DeployRequest): boolean {
+function servesUntilReplaced(
+  { Spec }: Service,
+  { stack, compose }: DeployRequest,
+  existing: readonly Service[],
+): boolean {
   const { ContainerSpec, Resources } = Spec.TaskTemplate;
   const hasData = (ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
   const hasReservations = Object.values(Resources?.Reservations ?? {}).some(Boolean);
   if (hasData || hasReservations || (Spec.EndpointSpec?.Ports ?? []).length > 0) return false;
-  return sharesRouteHost(stack, compose, Spec.Labels);
+  const isAuthService = existing.some((other) => listAuthServices(other.Spec.Labels).includes(Spec.Name));
+  return isAuthService || sharesRouteHost(stack, compose, Spec.Labels);
 }

@@ -1,6 +1,10 @@
 import type { NetworkId, NodeId } from "../../base/id.ts";
+import { listHostClaims } from "../../model/http/claims.ts";
 import { listIngressNodes } from "../../model/http/ingress-node.ts";
-import { isExcludedFromTraffic } from "../../model/release/hold.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { getRequestedService, isExcludedFromTraffic } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
@@ -42,7 +46,7 @@ export function isStopping(task: Task): boolean {
 
 /**
  * Groups the stopping tasks into one connection drain per service. Omits tasks that receive no traffic from other
- * nodes. Also omits tasks of removed services, because there are no other tasks to take over their traffic.
+ * nodes. Also omits tasks of removed services, unless another service takes over their routes.
  */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   return [...planLoadBalancerDrains(view, stopping), ...planProxyDrains(view, stopping)];
@@ -50,14 +54,48 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
 
 /** Returns one drain per task, so that a long request delays the shutdown of only the task that serves it. */
 function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
-  const tasksWithRoutes = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
+  const tasksWithRoutes = stopping.filter(({ serviceId }) => {
+    const service = view.service(serviceId);
+    return service !== undefined && getServiceSettings(service.spec).routes.length > 0;
+  });
   const callers = new Set(tasksWithRoutes.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));
   if (callers.size === 0) return [];
   return [...Map.groupBy(tasksWithRoutes, ({ serviceId }) => serviceId)].flatMap(([serviceId, tasks]) => {
+    const service = view.service(serviceId);
+    if (service?.removedAt !== undefined && !mayHaveSuccessor(view, service)) return [];
     const all = [...view.tasksOfService(serviceId)];
     const holdsRequests = all.some(isDesiredAlive) && !all.some(isBackend);
     return tasks.map((task): Drain => ({ tasks: [task], callers, isProxy: true, holdsRequests }));
   });
+}
+
+/**
+ * Whether a removed service may have been renamed. A proxy sends it requests until that proxy has switched to the
+ * successor, which has the same host and path, or which the stack's `forward-auth` now names.
+ */
+function mayHaveSuccessor(view: IndexedView, removed: Service): boolean {
+  const { spec } = getRequestedService(removed);
+  const claims = listHostClaims(getServiceSettings(spec).routes);
+  const isTakenOver = claims.some(({ host, path }) =>
+    view
+      .find("service", "host", host)
+      .some((other) => listHostClaims(getRoutes(other)).some((claim) => claim.host === host && claim.path === path)),
+  );
+  if (isTakenOver) return true;
+  const hasData =
+    spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true) ===
+    true;
+  // Without a clear successor, a drain must not delay a task whose data a new service may be about to use.
+  if (hasData) return false;
+  const stack = spec.Labels[stackLabel];
+  return view
+    .find("service", "trait", "routed")
+    .some(
+      (other) =>
+        stack !== undefined &&
+        other.spec.Labels[stackLabel] === stack &&
+        getRoutes(other).some(({ options }) => options?.forwardAuth !== undefined),
+    );
 }
 
 function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {

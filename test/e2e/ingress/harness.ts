@@ -50,7 +50,7 @@ export async function startPebble(target: string, validitySeconds = 86_400): Pro
  * A web server that delays each response by the number of seconds in the query string. On SIGTERM, the server aborts
  * all requests in progress.
  */
-const serverScript = `mkdir -p /www/cgi-bin && cd /www
+export const serverScript = `mkdir -p /www/cgi-bin && cd /www
 printf '%s\\n' '#!/bin/sh' 'sleep $QUERY_STRING' 'printf "Content-Type: text/plain\\r\\n\\r\\n%s %s %s\\n" $VERSION $NODE $HTTP_X_FORWARDED_FOR' >cgi-bin/wait
 chmod +x cgi-bin/wait
 trap exit TERM

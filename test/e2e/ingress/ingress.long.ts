@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
@@ -21,6 +21,7 @@ import {
   createSite,
   expectNoFailedRequest,
   type LoadOptions,
+  serverScript,
   startPebble,
   updateSite,
   waitForNoProxy,
@@ -140,6 +141,28 @@ test("queues GET requests while the only replica restarts after a crash", async 
     await eventually("a new task", async () => (await runningContainers("single")).some((task) => task.id !== id));
   });
   await docker("m1", "service", "rm", "single");
+});
+
+test("drops no requests while a deploy renames the authentication service", async () => {
+  const file = `${lab.host("client").stateDirectory}/wiki.json`;
+  const createService = (http: object) => ({
+    image: "busybox",
+    command: ["sh", "-c", serverScript.split("$").join("$$")],
+    deploy: { update_config: { monitor: "500ms" } },
+    "x-skein": { http: { port: 3_000, tls: "internal", ...http } },
+  });
+  const deploy = (name: string, host = "sso.test"): Promise<string> => {
+    const web = createService({ host: "wiki.test", "forward-auth": `${name}/cgi-bin/wait?0` });
+    writeFileSync(file, JSON.stringify({ services: { web, [name]: createService({ host }) } }));
+    return skein("m1", "stack", "deploy", "--resolve-image=never", "--prune", "-c", file, "wiki");
+  };
+  await deploy("sso");
+  await waitForSite("wiki.test", shop.ca);
+  await expectNoFailedRequest({ ...shop, host: "wiki.test" }, async () => {
+    for (const name of ["login", "gate", "sso"]) expect(await deploy(name)).toContain("Removing service");
+    expect(await deploy("id", "id.test")).toContain("Removing service");
+  });
+  await skein("m1", "stack", "rm", "--detach=false", "wiki");
 });
 
 test("restarts a proxy that was killed", async () => {
