@@ -41,8 +41,7 @@ test.each([
   expect(actions(checks)).toBe(expected);
 });
 
-test("forces a garbage collection only when the heap is small and the process is still idle", () => {
-  expect(actions("idle130 idle110 idle100 idle100", 30)).toBe("on - off+collect+trim -");
-  expect(actions("idle130 idle110 busy100", 30)).toBe("on - off");
+test("releases a small heap with a single garbage collection, and never forces one for a large heap", () => {
+  expect(actions("busy130 idle130 idle130 idle130 idle130 idle130", 30)).toBe("- collect+trim - - - -");
   expect(actions("idle130 idle110 idle100", 65)).toBe("on - off+trim");
 });

@@ -32,17 +32,22 @@ const maxForcedHeapBytes = 64 * 1024 * 1024;
 
 /**
  * Returns a periodic check that releases memory once the process is idle. V8 normally does this with its memory
- * reducer, but because of heartbeats, V8 never considers skeind idle. The check therefore enables V8's memory saver
- * mode, which makes the reducer run anyway. The mode is enabled only temporarily, because it would slow down a busy
- * leader.
+ * reducer, but because of heartbeats, V8 never considers skeind idle.
  *
- * The reducer runs again only after the old generation has grown by 10 MB, so it misses the memory of a short burst of
- * work. The check therefore also forces a garbage collection, but only if the heap is small.
+ * If the heap is small, the check forces a garbage collection. For a larger heap, it enables V8's memory saver mode,
+ * which makes the reducer run anyway. The reducer works in short steps, but it runs again only after the old generation
+ * has grown by 10 MB. The mode is enabled only temporarily, because it would slow down a busy leader.
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let bytesAfterLastRelease = 0;
   let memorySaverChecksLeft = 0;
   let idleChecks = 0;
+  const isHeapSmall = (): boolean => memory.heapBytes() <= maxForcedHeapBytes;
+  const release = (): void => {
+    if (isHeapSmall()) memory.collect();
+    memory.trim();
+    bytesAfterLastRelease = memory.residentBytes();
+  };
   return () => {
     const isIdle = memory.load() < maxIdleLoad;
     idleChecks = isIdle ? idleChecks + 1 : 0;
@@ -50,6 +55,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
       // The first release needs only one idle check, so that memory left over from startup is freed promptly.
       if (idleChecks < (bytesAfterLastRelease === 0 ? 1 : minIdleChecks)) return;
       if (memory.residentBytes() <= bytesAfterLastRelease * maxGrowthRatio) return;
+      if (isHeapSmall()) return release();
       memorySaverChecksLeft = memorySaverDurationInChecks;
       memory.setSaverMode(true);
       return;
@@ -57,10 +63,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
     memorySaverChecksLeft = isIdle ? memorySaverChecksLeft - 1 : 0;
     if (memorySaverChecksLeft > 0) return;
     memory.setSaverMode(false);
-    if (!isIdle) return;
-    if (memory.heapBytes() <= maxForcedHeapBytes) memory.collect();
-    memory.trim();
-    bytesAfterLastRelease = memory.residentBytes();
+    if (isIdle) release();
   };
 }
 
