@@ -61,6 +61,22 @@ export async function writeChunks(
   }
 }
 
+/**
+ * Yields the chunks of `source`, and also writes them to `copy`. A failure of the copy does not affect the reader. The
+ * copy is destroyed unless the reader reaches the end of the source.
+ */
+export async function* copyChunks(source: AsyncIterable<Uint8Array>, copy: Writable): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const chunk of source) {
+      yield chunk;
+      if (!copy.destroyed) await writeChunks(copy, [chunk]).catch(() => undefined);
+    }
+    copy.end();
+  } finally {
+    if (!copy.writableEnded) copy.destroy();
+  }
+}
+
 async function readReceipt(stream: Duplex): Promise<BlobReceipt> {
   let text = "";
   for await (const chunk of stream) {

@@ -43,11 +43,31 @@ describe("uploads", () => {
   test.each([
     ["none", base],
     ["gzip", gzipSync(base)],
+    ["gzip", Buffer.concat([gzipSync(base), Buffer.alloc(512)])], // Some tools pad the file with zeros.
     ["zstd", zstdCompressSync(base)],
   ])("computes the diff ID of a layer with compression %s", async (compression, blob) => {
     const receipt = { digest: digestOf(blob), size: blob.length, diffId: digestOf(base), compression };
     expect(await node.upload(blob, { computeDiffId: true })).toEqual(receipt);
     expect(isIntact(node, blob)).toBe(true);
+  });
+
+  test("computes the diff ID without reading the stored layer, however the upload is split", async () => {
+    const blob = gzipSync(base);
+    const reads = [vi.spyOn(node.store.blobs, "read"), vi.spyOn(node.store.blobs, "readRange")];
+    async function* split(): AsyncGenerator<Buffer> {
+      yield blob.subarray(0, 1);
+      await until("the first byte", () =>
+        node.listPartialFiles().some((name) => statSync(`${node.directory}/tmp/${name}`).size === 1),
+      );
+      yield blob.subarray(1);
+    }
+    expect(await node.upload(split(), { computeDiffId: true })).toMatchObject({ diffId: digestOf(base) });
+    expect(reads.flatMap(({ mock }) => mock.calls)).toEqual([]);
+  });
+
+  test("rejects a large layer when its gzip data is invalid from the start", async () => {
+    const blob = Buffer.concat([Buffer.from("1f8b08", "hex"), Buffer.alloc(4 * 1024 * 1024, 0xff)]);
+    await expect(node.upload(blob, { computeDiffId: true })).rejects.toThrow("not valid gzip");
   });
 
   test("rejects a layer when its gzip data is truncated", async () => {

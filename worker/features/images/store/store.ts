@@ -1,7 +1,7 @@
 import { addAbortSignal, PassThrough } from "node:stream";
 import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { writeChunks } from "../../../../base/io/blob-channel.ts";
+import { copyChunks } from "../../../../base/io/blob-channel.ts";
 import { CoalescedJob } from "../../../../base/io/coalesced-job.ts";
 import type { BlobDescriptor } from "../../../../model/image/image.ts";
 import type { ImageItem } from "../../../../model/image/items.ts";
@@ -170,16 +170,8 @@ export class NodeImageStore {
       copy.destroy();
       log("debug", "failed to keep a copy of an uploaded layer", { reason: getErrorMessage(error) });
     });
-    try {
-      for await (const chunk of source) {
-        yield chunk;
-        if (!copy.destroyed) await writeChunks(copy, [chunk]).catch(() => undefined);
-      }
-      copy.end();
-      await writeDone;
-    } finally {
-      copy.destroy();
-    }
+    yield* copyChunks(source, copy);
+    await writeDone;
   }
 
   /** Postpones the deletion of blobs that the leader has not assigned to this node yet. */

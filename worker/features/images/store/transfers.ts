@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { type Duplex, Readable, type Transform } from "node:stream";
+import { type Duplex, PassThrough, type Readable, type Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { getErrorMessage, invalid, SkeinError } from "../../../../base/error.ts";
-import { type BlobReceipt, writeChunks } from "../../../../base/io/blob-channel.ts";
+import { type BlobReceipt, copyChunks, writeChunks } from "../../../../base/io/blob-channel.ts";
 import { countStreamedBytes } from "../../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../../model/image/image.ts";
 import type { BlobStore } from "./blob-store.ts";
@@ -18,6 +18,7 @@ interface Compression {
 }
 
 const chunkSize = 128 * 1024;
+const magicBytes = 4;
 const compressions: readonly Compression[] = [
   { name: "gzip", magic: "1f8b08", createDecompressor: () => createGunzip({ chunkSize }) },
   { name: "zstd", magic: "28b52ffd", createDecompressor: () => createZstdDecompress({ chunkSize }) },
@@ -38,27 +39,41 @@ export async function serveDownload(store: BlobStore, body: unknown, stream: Dup
 export async function serveUpload(store: BlobStore, body: unknown, stream: Duplex, signal: AbortSignal): Promise<void> {
   const { computeDiffId }: Readonly<Record<string, unknown>> = { ...(body as object) };
   // Keep the stream open after a failed write, so that the error can be sent to the manager.
-  const blob = await store.write(stream.iterator({ destroyOnReturn: false }), {});
-  const receipt: BlobReceipt = {
-    ...blob,
-    ...(computeDiffId === true && (await inspectLayer(store, blob.digest, signal))),
-  };
+  const source = stream.iterator({ destroyOnReturn: false });
+  const receipt = await (computeDiffId === true ? storeLayer(store, source, signal) : store.write(source, {}));
   stream.write(JSON.stringify(receipt));
+}
+
+/** Inspects the layer while it arrives, because decompressing a layer takes about as long as a fast upload. */
+async function storeLayer(store: BlobStore, source: AsyncIterable<Buffer>, signal: AbortSignal): Promise<BlobReceipt> {
+  const copy = new PassThrough({ highWaterMark: 4 * chunkSize });
+  const inspection = inspectLayer(copy, signal).finally(() => copy.destroy());
+  // The error is thrown below, unless the write fails too. The write's error is then the cause.
+  inspection.catch(() => undefined);
+  try {
+    const blob = await store.write(copyChunks(source, copy), {});
+    return { ...blob, ...((await inspection) ?? { diffId: blob.digest, compression: "none" }) };
+  } finally {
+    copy.destroy();
+  }
 }
 
 /**
  * Detects a layer's compression and computes its diff ID. The diff ID in the image's config cannot be trusted. If it
- * were forged, an engine would substitute whichever local layer has that ID.
+ * were forged, an engine would substitute whichever local layer has that ID. Returns undefined if the layer is not
+ * compressed.
  */
 async function inspectLayer(
-  store: BlobStore,
-  digest: string,
+  layer: Readable,
   signal: AbortSignal,
-): Promise<Required<Pick<BlobReceipt, "diffId" | "compression">>> {
-  let start = "";
-  for await (const chunk of store.readRange(digest, 0, 4)) start += chunk.toString("hex");
-  const compression = compressions.find(({ magic }) => start.startsWith(magic));
-  if (compression === undefined) return { diffId: digest, compression: "none" };
+): Promise<Required<Pick<BlobReceipt, "diffId" | "compression">> | undefined> {
+  let start = Buffer.alloc(0);
+  for await (const chunk of layer.iterator({ destroyOnReturn: false })) {
+    start = Buffer.concat([start, chunk]);
+    if (start.length >= magicBytes) break;
+  }
+  const compression = compressions.find(({ magic }) => start.toString("hex", 0, magicBytes).startsWith(magic));
+  if (compression === undefined) return undefined;
   const hash = createHash("sha256");
   const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
     for await (const chunk of chunks) {
@@ -67,10 +82,11 @@ async function inspectLayer(
     }
   };
   try {
-    const source = Readable.from(store.read(digest), { objectMode: false });
-    await pipeline(source, compression.createDecompressor(), hashChunks, { signal });
+    const decompressor = compression.createDecompressor();
+    decompressor.write(start);
+    await pipeline(layer, decompressor, hashChunks, { signal });
   } catch (error) {
-    if (signal.aborted || error instanceof SkeinError) throw error;
+    if (signal.aborted) throw error;
     const reason = `the layer is not valid ${compression.name} data: ${getErrorMessage(error)}`;
     throw new SkeinError("BAD_REQUEST", { reason }, error);
   }
