@@ -109,7 +109,6 @@ const featureExceptions = [
   "manager/api/overview/update-problem.ts", // One warning covers a rollback and the skipped image of a followed tag.
   "manager/authz/rbac/own-data.ts", // Checks the repository of a restore.
   "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
-  "manager/plan/outage.ts", // An outage report names the standby copy.
 ];
 
 test("the orchestrator's code names no optional feature, except in the listed files", () => {

@@ -18,6 +18,7 @@ import type { CommandTable } from "../control/commands/definition.ts";
 import type { Context } from "../control/context.ts";
 import type { Controller, LeaderPort } from "../io/controller/controller.ts";
 import type { ManagerMonitor, MonitorPort } from "../io/monitor.ts";
+import type { OutageHooks } from "../plan/outage.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**
@@ -49,7 +50,7 @@ export interface Feature {
 }
 
 /** The part of a feature that only managers load. Each feature exports this object from `NAME/manager.ts`. */
-export interface ManagerFeature {
+export interface ManagerFeature extends OutageHooks {
   readonly commands: Partial<CommandTable<Command>>;
   /** Called once in each leader's term. */
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { managerFeatures } from "../control/test/features.ts";
 import { simulateOutage } from "./outage.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
@@ -20,7 +21,7 @@ test.each([
   const elsewhere = () =>
     [...state.tasks()].filter(({ nodeId, status }) => nodeId !== "w1" && status.state === "running").length;
   const before = elsewhere();
-  const [{ moves }] = simulateOutage(state, "w1", now, "drain");
+  const [{ moves }] = simulateOutage(state, "w1", { now, features: managerFeatures }, "drain");
   script.run("availability w1 drain");
   for (let wave = 0; wave < 5; wave += 1) for (const line of ["work", "wait 10000"]) script.run(line);
   expect([...moves.values()].reduce((sum, count) => sum + count, 0)).toBe(elsewhere() - before);

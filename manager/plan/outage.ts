@@ -1,29 +1,43 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
-import { formatAge } from "../../base/duration.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
+import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
-import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
-import { getMode, type SharedSpec } from "../../model/service/service.ts";
+import { getMode, type Service, type SharedSpec } from "../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
-import { listCompleteStandbys } from "../../model/volume/standby.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { chooseMoveTarget } from "./drain-moves.ts";
-import { createPlacementCheck } from "./explain.ts";
 import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
 import { Quarantine } from "./quarantine/quarantine.ts";
 
 /** The maximum number of simulated planning cycles. Each cycle processes thousands of tasks. */
 const maxCycles = 20;
+
+/** A feature's part in the predictions of `skein node outage`. */
+export interface OutageHooks {
+  /** Returns notes about a replica that would lose its node. */
+  readonly explainOutage?: (view: View, replica: ReplicaOnNode, now: Instant) => readonly string[];
+}
+
+export interface ReplicaOnNode {
+  readonly service: Service;
+  readonly slot: number;
+  readonly nodeId: NodeId;
+}
+
+interface OutageContext {
+  readonly now: Instant;
+  readonly features: readonly OutageHooks[];
+}
 
 /**
  * Predicts where a node's tasks would be rescheduled if the node failed or were drained. This function runs the planner
@@ -32,7 +46,7 @@ const maxCycles = 20;
 export function simulateOutage(
   view: IndexedView,
   nodeId: NodeId,
-  now: Instant,
+  { now, features }: OutageContext,
   cause: OutageCause = "failure",
 ): readonly ServiceOutage[] {
   const lost = view.tasksOfNode(nodeId).filter((task) => isActiveReplica(task, view));
@@ -59,14 +73,10 @@ export function simulateOutage(
         reasons.add(replacement.status.error ?? "not scheduled yet");
       else addToCount(outage.moves, replacement.nodeId, 1);
     }
-    for (const { slot } of tasks) {
-      const standby = listCompleteStandbys(view, serviceId, slot).find(({ to }) => to !== nodeId);
-      const node = standby && view.node(standby.to);
-      if (standby === undefined || node === undefined) continue;
-      const [obstacle] = createPlacementCheck(view, service)(node);
-      const copy = `${getHostname(node)} has a standby copy (${formatAge(now - standby.capturedAt)} old)`;
-      reasons.add(obstacle === undefined ? copy : `${copy}, but could not run the task: ${obstacle}`);
-    }
+    const notes = tasks.flatMap(({ slot }) =>
+      features.flatMap(({ explainOutage }) => explainOutage?.(view, { service, slot, nodeId }, now) ?? []),
+    );
+    for (const note of notes) reasons.add(note);
     return { ...outage, reasons: [...reasons] };
   });
 }

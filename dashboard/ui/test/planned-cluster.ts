@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { SkeinError } from "../../../base/error.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { convertEvent } from "../../../manager/api/convert/event.ts";
+import { managerFeatures } from "../../../manager/control/test/features.ts";
 import { explainService } from "../../../manager/plan/explain.ts";
 import { simulateOutage } from "../../../manager/plan/outage.ts";
 import { isUpToDate } from "../../../manager/plan/reconcile/outdated.ts";
@@ -34,7 +35,8 @@ export class PlannedCluster {
     manager.view = () => this.rows;
     manager.isUpToDate = (task) => isUpToDate(this.rows, task);
     manager.explain = (service) => explainService(this.rows, service);
-    manager.outage = (id, cause?: OutageCause) => simulateOutage(this.rows, id, world.now, cause);
+    manager.outage = (id, cause?: OutageCause) =>
+      simulateOutage(this.rows, id, { now: world.now, features: managerFeatures }, cause);
     manager.submit = async (command) => {
       const [result = { warnings: [] }] = world.turn([command]).results;
       if (result instanceof SkeinError) throw result;

@@ -277,7 +277,8 @@ export class Leader implements ManagerBackend {
   }
 
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
-    return simulateOutage(this.#options.store.state, node, this.#options.clock.now(), cause);
+    const { store, features } = this.#options;
+    return simulateOutage(store.state, node, { now: this.now(), features }, cause);
   }
 
   queryClientOf(node: NodeId): NodeClient | undefined {

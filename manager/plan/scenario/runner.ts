@@ -13,6 +13,7 @@ import {
   type Task,
   type TaskState,
 } from "../../../model/task/task.ts";
+import { managerFeatures } from "../../control/test/features.ts";
 import { explainService } from "../explain.ts";
 import { simulateOutage } from "../outage.ts";
 import { previewMoves } from "../reconcile/rebalance.ts";
@@ -200,7 +201,8 @@ export class ScenarioRunner {
   }
 
   #outage(nodeId: NodeId): readonly string[] {
-    return simulateOutage(this.world.state, nodeId, this.world.now).map(({ serviceId, tasks, moves, reasons }) => {
+    const context = { now: this.world.now, features: managerFeatures };
+    return simulateOutage(this.world.state, nodeId, context).map(({ serviceId, tasks, moves, reasons }) => {
       const name = this.world.state.service(serviceId)?.spec.Name;
       const destinations = [...moves].map(([id, moved]) => `${moved} to ${id}`);
       return `${name} loses ${tasks}: ${[...destinations, ...reasons].join("; ")}`;
