@@ -106,7 +106,6 @@ const featureExceptions = [
   // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
   "manager/volume/anonymous-volumes.ts",
 
-  "manager/api/overview/update-problem.ts", // One warning covers a rollback and the skipped image of a followed tag.
   "manager/authz/rbac/own-data.ts", // Checks the repository of a restore.
   "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
 ];

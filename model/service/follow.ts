@@ -1,6 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import { getAutomaticRollback } from "../compat/services.ts";
 import { parseFollowInterval } from "../labels/features/follow.ts";
 import { isStopped } from "../labels/stopped.ts";
 import type { OperationView } from "../operation/operation.ts";
@@ -117,13 +116,4 @@ export function recordRollback(service: Service, to: ServiceSpec, now: Instant):
 
 function getDigest({ TaskTemplate }: ServiceSpec): string | undefined {
   return parseRegistryReference(TaskTemplate.ContainerSpec.Image).digest;
-}
-
-/**
- * Whether the followed tag still points to an image that was automatically rolled back. If so, the rollback warning
- * also mentions that the image is being skipped, so that one failure causes only one alert.
- */
-export function isRolledBackImageSkipped(service: Service): boolean {
-  const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
-  return digest !== undefined && getAutomaticRollback(service)?.image.endsWith(`@${digest}`) === true;
 }

@@ -1,8 +1,8 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
 import { describeKeptAccess, listKeptLabels } from "../../../model/http/kept-access.ts";
-import { isRolledBackImageSkipped } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { features } from "../../features/registry.ts";
 
 /**
  * Reports a rolling update or a rollback that is paused because a task failed. Do not call this for an update that is
@@ -40,27 +40,22 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
   if (rollback === undefined) return [];
   const { at, revision, image, stage, cause, taskId } = rollback;
   const { Name: name } = service.spec;
-  const isSkipped = isRolledBackImageSkipped(service);
   const keptLabels = listKeptLabels(service);
   const kept = keptLabels.length === 0 ? "" : `; ${describeKeptAccess(keptLabels)}`;
-  const hint = isSkipped ? ". This image will not be deployed again; push a new image" : "";
-  return [
-    {
-      // Each rollback has its own ID, so that webhooks get an alert if the next release fails too.
-      id: `rollback/${service.id}/${at}`,
-      level: "warning",
-      about: { kind: "service", id: service.id, name },
-      title:
-        stage === undefined
-          ? `The update of ${name} failed and was rolled back`
-          : `The ${stageNames[stage]} of ${name} failed, and the update was rolled back`,
-      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})${kept}${hint}`,
-      since: at,
-      command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
-      task: taskId,
-      // Do not offer to dismiss the problem while the image is being skipped, because a problem about the skipped image
-      // would immediately take its place.
-      action: isSkipped ? undefined : { kind: "dismiss" },
-    },
-  ];
+  const problem: Problem = {
+    // Each rollback has its own ID, so that webhooks get an alert if the next release fails too.
+    id: `rollback/${service.id}/${at}`,
+    level: "warning",
+    about: { kind: "service", id: service.id, name },
+    title:
+      stage === undefined
+        ? `The update of ${name} failed and was rolled back`
+        : `The ${stageNames[stage]} of ${name} failed, and the update was rolled back`,
+    cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})${kept}`,
+    since: at,
+    command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
+    task: taskId,
+    action: { kind: "dismiss" },
+  };
+  return [features.reduce((result, feature) => feature.amendRollbackProblem?.(result, service) ?? result, problem)];
 }

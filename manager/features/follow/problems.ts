@@ -1,9 +1,10 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
-import { getFollowInterval, isRolledBackImageSkipped } from "../../../model/service/follow.ts";
+import { getFollowInterval } from "../../../model/service/follow.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Notice } from "../feature.ts";
@@ -41,6 +42,20 @@ export function findFollowProblems(service: Service): readonly Problem[] {
       command: `skein service history ${name}`,
     },
   ];
+}
+
+/** Mentions the skipped image in the warning about its rollback. */
+export function amendRollbackProblem(problem: Problem, service: Service): Problem {
+  if (!isRolledBackImageSkipped(service)) return problem;
+  const cause = `${problem.cause}. This image will not be deployed again; push a new image`;
+  // Do not offer to dismiss the problem, because a problem about the skipped image would immediately take its place.
+  return { ...problem, cause, action: undefined };
+}
+
+/** Whether the followed tag still points to an image that was automatically rolled back. */
+function isRolledBackImageSkipped(service: Service): boolean {
+  const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
+  return digest !== undefined && getAutomaticRollback(service)?.image.endsWith(`@${digest}`) === true;
 }
 
 /** A webhook that was unreachable for longer than this does not receive the notice. */
