@@ -28,3 +28,9 @@ export function getNodeName(view: View, id: NodeId): string {
   const node = view.node(id);
   return (node === undefined ? "" : getHostname(node)) || id;
 }
+
+/** Lists the first three hostnames, and counts the others. */
+export function formatHostnames(nodes: readonly Node[]): string {
+  const names = nodes.slice(0, 3).map(getHostname).join(", ");
+  return nodes.length > 3 ? `${names} and ${nodes.length - 3} more` : names;
+}

@@ -3,7 +3,7 @@ import { getMaximum, omit } from "../../../base/collections.ts";
 import { notImplemented, precondition, SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { compareSpecsSafely, withRegistryBoundAuth } from "../../../model/compat/services.ts";
+import { compareSpecsSafely, tolerateInvalidSpec, withRegistryBoundAuth } from "../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
@@ -158,7 +158,7 @@ function replaceSpec(
   // Changes to labels, scale and update settings do not restart tasks.
   const spec = keepsTasks
     ? withTaskFieldsFrom(service.spec, requested)
-    : keepContainerSettings(service.spec, requested);
+    : tolerateInvalidSpec(() => keepEquivalentContainerSettings(service.spec, requested), requested);
   const specVersion = keepsTasks ? service.specVersion : getNextSpecVersion(draft, service);
   // A new update cancels any running update.
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
@@ -179,15 +179,6 @@ function replaceSpec(
   const next = holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy });
   draft.put("service", withOlderRoutePorts(draft, service, next));
   return { warnings: keepsTasks ? warnings : [...warnings, ...getWaitWarnings(draft, service)] };
-}
-
-/** Like `compareSpecsSafely`, tolerates an invalid stored spec. */
-function keepContainerSettings(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
-  try {
-    return keepEquivalentContainerSettings(before, after);
-  } catch {
-    return after;
-  }
 }
 
 /**

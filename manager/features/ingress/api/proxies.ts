@@ -1,15 +1,13 @@
 import type { View } from "../../../../model/cluster/view.ts";
-import { lacksCapability } from "../../../../model/compat/capabilities.ts";
-import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
+import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import type { Rejection } from "../../../../model/http/node-status.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
+import { listOlderNodeRejections } from "../compat/older-nodes.ts";
 
 export interface NodeRejection extends Rejection {
   readonly node: Node;
 }
-
-const olderNodeReason = `the node runs an older version of Skein that does not support the route's options, so it responds with status 403: upgrade the node, or set its label ${ingressLabel}=false`;
 
 /** The proxy health reports of the ingress nodes. Nodes that are down are ignored, because their reports are stale. */
 export class ProxyReports {
@@ -46,11 +44,9 @@ export class ProxyReports {
     const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);
     const id = getRouteId(serviceId, route);
     const keys = [`route/${id}`, `route/${id}/redirect`, ...hosts.map((host) => `certificate/${host}`)];
-    // Such a node has joined or was downgraded after the options were set. It cannot report them itself.
-    const olderNodes = this.nodes.filter((node) => route.options && lacksCapability(node, "routeOptions"));
     return [
       ...keys.flatMap((key) => this.#rejections.get(key) ?? []),
-      ...olderNodes.map((node) => ({ kind: "route" as const, id, reason: olderNodeReason, node })),
+      ...listOlderNodeRejections(this.nodes, id, route),
     ];
   }
 }

@@ -1,5 +1,4 @@
 import { invalid } from "../../../../base/error.ts";
-import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import { listNewReferences, proxyPorts } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
@@ -8,8 +7,7 @@ import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
-import { getHostname, isListening } from "../../../../model/node/description.ts";
-import type { Node } from "../../../../model/node/node.ts";
+import { formatHostnames, isListening } from "../../../../model/node/description.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { requireRouteOptionSupport } from "../../../compat/requirements.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -22,6 +20,7 @@ import {
   listRouteConflicts,
 } from "../../../store/routes.ts";
 import type { ServiceCheck } from "../../feature.ts";
+import { listOlderManagerWarnings } from "../compat/older-nodes.ts";
 
 /**
  * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
@@ -96,29 +95,19 @@ function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service,
 }
 
 function listNodeWarnings(draft: Draft): readonly string[] {
-  const outdatedManagers = listManagersWithout(draft.nodes(), "httpRoutes");
   const nodes = listIngressNodes(draft);
   // Check for port conflicts only if no route exists yet. Once a route exists, the proxies themselves listen on the
   // ports, and each proxy reports its own failure to bind them.
   const nodesWithPortConflict = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));
-  const warnings: string[] = [];
-  if (outdatedManagers.length > 0)
-    warnings.push(
-      `routes are not served while the leader runs an older version: upgrade ${formatNames(outdatedManagers)}`,
-    );
+  const warnings = [...listOlderManagerWarnings(draft)];
   if (nodes.length === 0)
     warnings.push(`no node serves routes: upgrade the nodes, or check their ${ingressLabel} labels`);
   if (nodesWithPortConflict.length > 0) {
     warnings.push(
-      `a host process on ${formatNames(nodesWithPortConflict)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,
+      `a host process on ${formatHostnames(nodesWithPortConflict)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,
     );
   }
   return warnings;
-}
-
-function formatNames(nodes: readonly Node[]): string {
-  const names = nodes.slice(0, 3).map(getHostname).join(", ");
-  return nodes.length > 3 ? `${names} and ${nodes.length - 3} more` : names;
 }
