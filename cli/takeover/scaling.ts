@@ -1,7 +1,14 @@
 import { omit } from "../../base/collections.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
-import { hasPerSlotVolume, type ServiceRecord, usesNodeLocalData, writesNodeLocalData } from "./specs.ts";
+import { inferAppliedStep } from "./compat/scaling-step.ts";
+import {
+  getConstraints,
+  hasPerSlotVolume,
+  type ServiceRecord,
+  usesNodeLocalData,
+  writesNodeLocalData,
+} from "./specs.ts";
 
 /* Pure functions that put the tasks of a service back on their nodes, with temporary changes to its spec. */
 
@@ -112,7 +119,7 @@ const stepLabel = `${switchLabel}.step`;
 /** Skein's list of a host's listening ports may still include the ports that Swarm has just released. */
 const takePortsLabel = "skein.take-ports";
 
-interface AppliedStep extends ScalingStep {
+export interface AppliedStep extends ScalingStep {
   /** The constraints that the step has added. */
   readonly constraints: readonly string[];
 }
@@ -123,11 +130,7 @@ export function getAppliedStep(current: ServiceSpec, original: ServiceSpec): App
   try {
     return JSON.parse(current.Labels[stepLabel] ?? "") as AppliedStep; // Only `applyScalingStep` writes the label.
   } catch {
-    // Older versions did not write the label.
-    const constraints = getConstraints(current).filter(
-      (constraint) => constraint.startsWith("node.id!=") && !getConstraints(original).includes(constraint),
-    );
-    return { replicas: current.Mode.Replicated?.Replicas || (original.Mode.Replicated?.Replicas ?? 0), constraints };
+    return inferAppliedStep(current, original);
   }
 }
 
@@ -196,8 +199,4 @@ export function removeScalingStep(current: ServiceSpec, record: ServiceRecord): 
 
 function withReplicas(spec: ServiceSpec, Replicas: number): ServiceSpec {
   return spec.Mode.Replicated === undefined ? spec : { ...spec, Mode: { Replicated: { Replicas } } };
-}
-
-function getConstraints({ TaskTemplate }: ServiceSpec): readonly string[] {
-  return TaskTemplate.Placement?.Constraints ?? [];
 }

@@ -161,3 +161,7 @@ export function toNetworkRequest({ Id, Name, Driver, EnableIPv6, Internal, Attac
   const Labels = { ...network.Labels, [takeoverLabel]: Id };
   return { Name, Driver, EnableIPv6, Internal, Attachable, IPAM, Options, Labels };
 }
+
+export function getConstraints({ TaskTemplate }: ServiceSpec): readonly string[] {
+  return TaskTemplate.Placement?.Constraints ?? [];
+}
