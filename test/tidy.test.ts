@@ -106,8 +106,10 @@ const featureExceptions = [
   // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
   "manager/volume/anonymous-volumes.ts",
 
-  "manager/authz/rbac/own-data.ts", // Checks the repository of a restore.
-  "manager/plan/drain-moves.ts", // A drain prefers the node with the standby copy.
+  // The checks of access to another stack's data are kept together, whether that data is in a volume or in a backup.
+  "manager/authz/rbac/own-data.ts",
+  // A drain and its prediction must choose the same node, and that choice prefers the node with the standby copy.
+  "manager/plan/drain-moves.ts",
 ];
 
 test("the orchestrator's code names no optional feature, except in the listed files", () => {
