@@ -287,3 +287,43 @@ test("prunes an authentication service last, even if its successor has another h
   const { stdout } = await deploy(createAuthFile("login/auth", "login").replace("sso.test", "login.test"), "--prune");
   expect(stdout.match(/^\w+ing service \w+/gm)?.at(-1)).toBe("Removing service shop_sso");
 });
+
+const publicRoute = "host: a.test, port: 80, tls: off";
+const adminRoute = `${publicRoute}, path: /admin, allow: 10.0.0.0/8`;
+const createService = (name: string, route: string, keys = ""): string =>
+  `${name}: { image: shop, ${keys}x-skein: { http: { ${route} } } }`;
+const createStack = (...services: string[]): string => `services: { ${services.join(", ")} }`;
+const combinedStack = createStack(createService("web", `${publicRoute}, admin: { ${adminRoute} }`));
+const createSplitStack = (name: string, keys = ""): string =>
+  createStack(createService("web", publicRoute), createService(name, adminRoute, keys));
+const listSteps = (stdout: string) => stdout.match(/^\w+ing service \w+/gm);
+
+test.each([
+  ["waits", deployAndWait],
+  ["is detached", deploy],
+])("moves a protected path before it removes the previous route when the deploy %s", async (_, deployFile) => {
+  await deploy(combinedStack);
+  const { exitCode, stdout } = await deployFile(createSplitStack("office"));
+  expect([exitCode, listSteps(stdout)]).toEqual([0, ["Creating service shop_office", "Updating service shop_web"]]);
+});
+
+test.each([[[]], [["--dry-run"]]])("refuses with %j to move a protected path against depends_on", async (flags) => {
+  await deploy(combinedStack);
+  const { exitCode, stderr } = await deploy(createSplitStack("office", "depends_on: [web], "), ...flags);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("a.test/admin from shop_web to shop_office")]);
+  expect(getLabels()?.["skein.http.admin.allow"]).toBe("10.0.0.0/8");
+});
+
+test("keeps the protected path of a pruned service until its successor exists", async () => {
+  const ports = 'ports: ["81:80"], ';
+  await deploy(createSplitStack("office", ports));
+  const broken = createSplitStack("back", ports).replace("allow:", "forward-auth: missing/, allow:");
+  expect((await deploy(broken, "--prune")).exitCode).toBe(1);
+  expect(cluster.world.state.serviceByName("shop_office")?.spec.Labels["skein.http.allow"]).toBe("10.0.0.0/8");
+  await deploy(createSplitStack("office", ports));
+  const { exitCode, stdout } = await deploy(createSplitStack("back", ports), "--prune");
+  expect([exitCode, listSteps(stdout)?.filter((step) => !step.endsWith("web"))]).toEqual([
+    0,
+    ["Stopping service shop_office", "Creating service shop_back", "Removing service shop_office"],
+  ]);
+});

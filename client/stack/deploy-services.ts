@@ -4,6 +4,7 @@ import { encodeFilters } from "../api/filters.ts";
 import { type PinnedImage, pinImage, withImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
+import { listHandovers } from "../compose/convert/route-handover.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
@@ -19,6 +20,7 @@ import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { withTag } from "../text/image.ts";
 import { withAuthDependencies } from "./forward-auth.ts";
+import { withHandoverDependencies } from "./route-handover.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 
 /** The progress of a deploy. */
@@ -61,7 +63,16 @@ export async function deployServices(
   const existingServices = new Map(
     (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
   );
-  const services = withAuthDependencies(deployment, existingServices);
+  const handovers = listHandovers(
+    stack,
+    deployment.compose,
+    [...existingServices.values()].map(({ Spec }) => Spec),
+  );
+  const ordered = withHandoverDependencies(stack, deployment.compose.services ?? {}, handovers);
+  const services = withAuthDependencies(
+    { stack, compose: { ...deployment.compose, services: ordered } },
+    existingServices,
+  );
   const waitTargets = new Map<string, WaitTarget>();
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {

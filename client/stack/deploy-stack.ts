@@ -1,4 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
+import { listHandovers } from "../compose/convert/route-handover.ts";
 import { listAuthServices } from "../compose/convert/route-references.ts";
 import { formatStackUrls, sharesRouteHost } from "../compose/convert/route-urls.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
@@ -10,6 +11,7 @@ import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
+import { stopPredecessors } from "./route-handover.ts";
 import { suggestRoutes } from "./traefik.ts";
 
 export type StackRequest = DeployRequest & {
@@ -30,13 +32,22 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const orphans = findOrphanedServices(existing, request);
   await requireUnusedForAuth(api, request, orphans);
   const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request, existing));
+  const otherOrphans = orphans.filter((service) => !servingOrphans.includes(service));
+  const handovers = listHandovers(
+    stack,
+    request.compose,
+    existing.map(({ Spec }) => Spec),
+  );
+  const predecessors = otherOrphans.filter(({ Spec }) => handovers.some(({ from }) => from === Spec.Name));
+  await stopPredecessors(context, predecessors);
   await removeServices(
     context,
-    orphans.filter((service) => !servingOrphans.includes(service)),
+    otherOrphans.filter((service) => !predecessors.includes(service)),
   );
   await checkExternalNetworks(api, plan);
   const waitTargets = await applyStack(context, request);
   if (waitTargets === undefined) return 1;
+  await removeServices(context, predecessors);
   const exitCode =
     options.detach === true
       ? reportKeptImages(context, waitTargets)

@@ -2,6 +2,7 @@ import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getUploadedPath } from "../compose/convert/recorded-labels.ts";
+import { listHandovers } from "../compose/convert/route-handover.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
 import { diffService, type ServiceChange } from "../compose/convert/service-diff.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
@@ -15,6 +16,7 @@ import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
 import { requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
+import { withHandoverDependencies } from "./route-handover.ts";
 import { type FilePreview, listMountedIds, previewFile } from "./secret-config.ts";
 import { suggestRoutes } from "./traefik.ts";
 
@@ -68,6 +70,16 @@ export async function previewStack(context: ClientContext, request: StackRequest
     services.some(({ name, after }) => name === Spec.Name && after !== undefined);
   const pruned = options.prune === true ? findOrphanedServices(existing, request) : [];
   await requireUnusedForAuth(api, request, pruned);
+  // Throws if the deploy would find no safe order.
+  withHandoverDependencies(
+    stack,
+    compose.services ?? {},
+    listHandovers(
+      stack,
+      compose,
+      existing.map(({ Spec }) => Spec),
+    ),
+  );
   const remaining = existing.filter((service) => !pruned.includes(service));
   const rollbackIds = listMountedIds(remaining.map((item) => (isUpdated(item) ? item.Spec : item.PreviousSpec)));
   return [

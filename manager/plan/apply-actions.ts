@@ -4,7 +4,7 @@ import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
-import { describeKeptAccess, keepAccessRestrictions } from "../../model/http/kept-access.ts";
+import { describeKeptAccess, keepAccessRestrictions, listExposedRoutes } from "../../model/http/kept-access.ts";
 import { parseRoutes } from "../../model/http/route.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
@@ -18,7 +18,7 @@ import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
-import { findBlockingConflict } from "../store/routes.ts";
+import { findBlockingConflict, listHostSharers } from "../store/routes.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -223,7 +223,11 @@ function rollBack(
 ): void {
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
-  const { labels, keptLabels } = keepAccessRestrictions(previousSpec.Labels, service.spec.Labels);
+  const { labels, keptLabels } = keepAccessRestrictions(
+    previousSpec.Labels,
+    service.spec.Labels,
+    listHostSharers(draft, service),
+  );
   const target = keepCurrentReplicas(
     keptLabels.length === 0 ? previousSpec : { ...previousSpec, Labels: labels },
     service,
@@ -266,6 +270,9 @@ function rollBack(
  * service may have taken the ports or hosts of that spec. A user may also have removed a secret, config or network.
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: ConfiguredService): string | undefined {
+  const [exposed] = listExposedRoutes(spec.Labels, service.spec.Labels, listHostSharers(draft, service));
+  if (exposed !== undefined)
+    return `another service would serve ${exposed.hosts[0]}${exposed.source.route.path} without its access restrictions: deploy a working version with this route`;
   try {
     // A route that `keepAccessRestrictions` has added can exceed the number of routes that a service may have.
     if (spec.Labels !== service.previousSpec?.Labels) parseRoutes(spec.Labels);

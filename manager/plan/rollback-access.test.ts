@@ -13,13 +13,13 @@ const restrictions = {
 };
 const notice = `kept the access restrictions of the failed update: ${Object.keys(restrictions).join(", ")}`;
 
-function failUpdate(createOptions: string, updateOptions: string) {
+function failUpdate(createOptions: string, updateOptions: string, routes = route("a.test", "tls=off")) {
   const scenario = new RouteScenario();
   const { world } = scenario;
   const getService = () => assertPresent(world.state.serviceByName("web"), "web");
   scenario.createFile("createSecret", "users", passwordFile);
   scenario.run(`create sso ${route("sso.test", "tls=off")}`);
-  scenario.runAll(`create web onfail=rollback ${route("a.test", "tls=off")} ${createOptions}`.trim(), "work");
+  scenario.runAll(`create web onfail=rollback ${routes} ${createOptions}`.trim(), "work");
   const { spec: original } = getService();
   scenario.run(`update web image=web:2 ${updateOptions}`);
   const task = [...world.state.tasks()].findLast(({ spec }) => spec.ContainerSpec.Image === "web:2");
@@ -66,4 +66,25 @@ test("pauses the update if the rollback would need more routes than a service ca
     message: expect.stringContaining("failed to roll back: a service can have at most 32 routes"),
   });
   expect(getService().spec.Labels["skein.http.r0.allow"]).toBe("::1");
+});
+
+const adminRoute = ["host=sso.test", "path=/admin", "port=81", "tls=off", "allow=::1"]
+  .map((key) => `skein.http.admin.${key}`)
+  .join(" ");
+
+test("keeps a protected path that another service's public route would get after the rollback", () => {
+  const { scenario, getService } = failUpdate("", adminRoute);
+  expect(getService().updateStatus?.state).toBe("rollback_completed");
+  expect(summarizeRoutes(scenario.world.state, [getService()], scenario.world.now)).toMatchObject([
+    { URLs: ["http://a.test"], Status: "ready" },
+    { URLs: ["http://sso.test/admin"], Status: "maintenance", Options: { allow: "::1" } },
+  ]);
+});
+
+test("pauses the update if the previous version has no route port with which to keep a protected path", () => {
+  const { getService } = failUpdate("", adminRoute, "");
+  expect(getService().updateStatus).toMatchObject({
+    state: "paused",
+    message: expect.stringContaining("failed to roll back: another service would serve sso.test/admin without"),
+  });
 });

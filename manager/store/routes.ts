@@ -1,4 +1,5 @@
 import { invalid } from "../../base/error.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import {
   findClaimConflict,
   getCoveringWildcard,
@@ -82,6 +83,15 @@ export function findReferencedSecretOrConfig(
   { kind, name }: Pick<RouteReference, "kind" | "name">,
 ): Secret | Config | undefined {
   return view.find(kind, "name", nameKey(name)).find(({ spec }) => spec.Name === name);
+}
+
+/** Returns the labels of the other services whose routes match a host of this service. */
+export function listHostSharers(view: IndexedView, own: Service): readonly Labels[] {
+  const names = getRoutes(own).flatMap(({ hosts }) =>
+    hosts.flatMap((host) => [host, getCoveringWildcard(host) ?? host]),
+  );
+  const services = new Set([...new Set(names)].flatMap((name) => view.find("service", "host", name)));
+  return [...services].filter(({ id }) => id !== own.id).map(({ spec }) => spec.Labels);
 }
 
 /** Whether any service has a route. */

@@ -62,8 +62,21 @@ test.each([
     `${site} ${admin} admin.port=80 admin.allow=::1`,
   ],
 ])("%s", (_, previous, failed, expected) => {
-  const { labels, keptLabels } = keepAccessRestrictions(toLabels(previous), toLabels(failed));
+  const { labels, keptLabels } = keepAccessRestrictions(toLabels(previous), toLabels(failed), []);
   expect(labels).toEqual(toLabels(expected));
   expect(keptLabels.length === 0).toBe(previous === expected);
   expect(() => rejectConflictingRoutes(parseRoutes(labels))).not.toThrow();
+});
+
+const office = "host=office.test port=80";
+const closedAdmin = `${office} ${admin} admin.port=80 admin.allow=::1 admin.maintenance=true`;
+
+test.each([
+  ["a shorter prefix", site, closedAdmin],
+  ["a wildcard", "host=*.test port=80", closedAdmin],
+  ["a protected prefix", `${site} allow=::1`, office],
+  ["the same path", `${site} ${admin} admin.port=80 admin.allow=::1`, office],
+])("leaves a new protected path closed or protected if another service has %s", (_, other, expected) => {
+  const failed = toLabels(`${office} ${admin} admin.port=81 admin.allow=::1`);
+  expect(keepAccessRestrictions(toLabels(office), failed, [toLabels(other)]).labels).toEqual(toLabels(expected));
 });

@@ -2,8 +2,15 @@ import { isInRange, parseIpRange } from "../../base/ip/range.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getAutomaticRollback } from "../compat/services.ts";
 import type { Service } from "../service/service.ts";
-import { getCoveringWildcard } from "./claims.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes, routeKeys } from "./route.ts";
+import {
+  findLabeledRoute,
+  findServingRoute,
+  hasUrl,
+  isLessRestricted,
+  type LabeledRoute,
+  listLabeledRoutes,
+} from "./serving-route.ts";
 
 /*
  * An update's labels take effect at once, long before its tasks fail. An automatic rollback must therefore not revert
@@ -16,9 +23,13 @@ export interface KeptAccess {
   readonly keptLabels: readonly string[];
 }
 
-/** Returns the `previous` labels of a service, with the access restrictions of the `failed` update. */
-export function keepAccessRestrictions(previous: Labels, failed: Labels): KeptAccess {
+/**
+ * Returns the `previous` labels of a service, with the access restrictions of the `failed` update. `others` holds the
+ * labels of the other services on the same hosts.
+ */
+export function keepAccessRestrictions(previous: Labels, failed: Labels, others: readonly Labels[]): KeptAccess {
   const [restoredRoutes, failedRoutes] = [parseStoredRoutes(previous), parseStoredRoutes(failed)];
+  const otherRoutes = others.flatMap((each) => parseStoredRoutes(each));
   const labels = { ...previous };
   for (const route of restoredRoutes) {
     const successors = route.hosts.flatMap((host) => findServingRoute(failedRoutes, host, route.path) ?? []);
@@ -32,8 +43,11 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels): KeptAc
     const hostsByFallback = Map.groupBy(route.hosts, (host) => findServingRoute(restoredRoutes, host, route.path));
     for (const [fallback, allHosts] of hostsByFallback) {
       if (fallback === undefined) continue;
-      const hasSamePath = fallback.path.toLowerCase() === route.path.toLowerCase();
-      const hosts = allHosts.filter((host) => !(hasSamePath && fallback.hosts.includes(host)));
+      const hosts = allHosts.filter(
+        (host) =>
+          !hasUrl(fallback, host, route.path) &&
+          findServingRoute([...restoredRoutes, ...otherRoutes], host, route.path) === fallback,
+      );
       const source = { labels: failed, route };
       if (hosts.length === 0 || isRestricted(labels, fallback.name, source)) continue;
       // A copy with a longer path would strip more than the previous version of the application expects.
@@ -42,10 +56,41 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels): KeptAc
       restrict(labels, name, source);
     }
   }
+  // The previous version has never served such a URL, and its tasks would not start if they had to open another port.
+  const port = restoredRoutes[0]?.port;
+  for (const { source, hosts } of listExposedRoutes(labels, failed, others)) {
+    if (port === undefined) break;
+    const name = findUnusedName(labels, source.route.name);
+    const tls = failed[getRouteLabel(source.route.name, "tls")];
+    if (tls !== undefined) labels[getRouteLabel(name, "tls")] = tls;
+    labels[getRouteLabel(name, "host")] = hosts.join();
+    labels[getRouteLabel(name, "path")] = source.route.path;
+    labels[getRouteLabel(name, "port")] = String(port);
+    labels[getRouteLabel(name, "maintenance")] = "true";
+    restrict(labels, name, source);
+  }
   const keptLabels = Object.keys(labels).filter(
     (label) => labels[label] !== previous[label] && accessKeys.some((key) => label.endsWith(`.${key}`)),
   );
   return { labels, keptLabels: keptLabels.sort() };
+}
+
+/** Returns the protected routes of `failed` whose requests another service would get with fewer restrictions. */
+export function listExposedRoutes(
+  restored: Labels,
+  failed: Labels,
+  others: readonly Labels[],
+): readonly { readonly source: LabeledRoute; readonly hosts: readonly string[] }[] {
+  const remaining = [restored, ...others].flatMap(listLabeledRoutes);
+  return listLabeledRoutes(failed).flatMap((source) => {
+    const { path } = source.route;
+    const hosts = source.route.hosts.filter((host) => {
+      const fallback = findLabeledRoute(remaining, host, path);
+      if (fallback === undefined || fallback.labels === restored) return false;
+      return !hasUrl(fallback.route, host, path) && isLessRestricted(fallback, source);
+    });
+    return hosts.length === 0 ? [] : [{ source, hosts }];
+  });
 }
 
 /** Returns the labels that the service's last automatic rollback has kept, unless a user has removed them since. */
@@ -55,21 +100,6 @@ export function listKeptLabels(service: Service): readonly string[] {
 
 export function describeKeptAccess(keptLabels: readonly string[]): string {
   return `the automatic rollback kept the access restrictions of the failed update: ${keptLabels.join(", ")}`;
-}
-
-interface LabeledRoute {
-  readonly labels: Labels;
-  readonly route: HttpRoute;
-}
-
-/** Selects a route as the proxy does: by the longest prefix, and by a wildcard only if no route of the host matches. */
-function findServingRoute(routes: readonly HttpRoute[], host: string, path: string): HttpRoute | undefined {
-  const requested = `${path.toLowerCase()}/`;
-  const matches = routes
-    .filter((route) => route.path === "/" || requested.startsWith(`${route.path.toLowerCase()}/`))
-    .sort((left, right) => right.path.length - left.path.length);
-  const findByHost = (name = ""): HttpRoute | undefined => matches.find(({ hosts }) => hosts.includes(name));
-  return findByHost(host) ?? findByHost(getCoveringWildcard(host));
 }
 
 function listAccessLabels(labels: Labels, name: string): readonly (readonly [(typeof accessKeys)[number], string])[] {
@@ -122,13 +152,18 @@ function addCopy(
   original: HttpRoute,
   { name: preferredName, hosts, path }: Pick<HttpRoute, "name" | "hosts" | "path">,
 ): string {
-  let name = preferredName;
-  for (let number = 1; labels[getRouteLabel(name, "host")] !== undefined; number += 1) name = `protected-${number}`;
+  const name = findUnusedName(labels, preferredName);
   for (const key of routeKeys.filter((each) => each !== "redirect-from" && each !== "strip-path")) {
     const value = labels[getRouteLabel(original.name, key)];
     if (value !== undefined) labels[getRouteLabel(name, key)] = value;
   }
   labels[getRouteLabel(name, "host")] = hosts.join();
   labels[getRouteLabel(name, "path")] = path;
+  return name;
+}
+
+function findUnusedName(labels: Labels, preferredName: string): string {
+  let name = preferredName;
+  for (let number = 1; labels[getRouteLabel(name, "host")] !== undefined; number += 1) name = `protected-${number}`;
   return name;
 }
