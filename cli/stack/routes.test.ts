@@ -269,6 +269,14 @@ test.each([[[]], [["--to=1"]]])("warns if `service rollback` with %j removes a r
   expect(stdout + stderr).toContain("removes the label skein.http.allow, which restricted access to wiki.test");
 });
 
+test("warns if `service rollback` removes a protected path that the public route then serves", async () => {
+  await createRoutedService("wiki", "host=wiki.test");
+  const keys = ["host=wiki.test", "path=/admin", "port=80", "allow=10.0.0.0/8"];
+  await run("service", "update", "-d", ...keys.map((key) => `--label-add=skein.http.admin.${key}`), "wiki");
+  const { stdout, stderr } = await run("service", "rollback", "-d", "wiki");
+  expect(stdout + stderr).toContain("removes the label skein.http.admin.allow, which restricted access to wiki.test");
+});
+
 test.each([
   ["service rm shop_sso", "shop_web, wiki"],
   ["service rm shop_sso wiki", "shop_web"],

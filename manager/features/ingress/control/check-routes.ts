@@ -4,10 +4,12 @@ import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import { accessKeys, getRouteLabel } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
+import { findLabeledRoute, isLessRestricted, listLabeledRoutes } from "../../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
 import { formatHostnames, isListening } from "../../../../model/node/description.ts";
+import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { requireRouteOptionSupport } from "../../../compat/requirements.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -17,6 +19,7 @@ import {
   findReferencedSecretOrConfig,
   getRoutes,
   hasRoutes,
+  listHostSharers,
   listRouteConflicts,
 } from "../../../store/routes.ts";
 import type { ServiceCheck } from "../../feature.ts";
@@ -39,13 +42,22 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   return [
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
-    ...(check.isRollback === true && check.service ? listRemovedAccessChecks(check.service.spec, spec) : []),
+    ...(check.isRollback === true && check.service ? listRemovedAccessChecks(draft, check.service, spec) : []),
   ];
 }
 
 /** A user who aborts a release may not expect that the rollback also reverts the labels that protect a route. */
-function listRemovedAccessChecks(before: Pick<ServiceSpec, "Labels">, after: ServiceSpec): readonly string[] {
-  return getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
+function listRemovedAccessChecks(draft: Draft, service: Service, after: ServiceSpec): readonly string[] {
+  const { spec: before } = service;
+  const remaining = [after.Labels, ...listHostSharers(draft, service)].flatMap(listLabeledRoutes);
+  // The requests of a removed route can match a shorter prefix or a wildcard.
+  const exposedRoutes = listLabeledRoutes(before.Labels).filter((source) => {
+    const { name, hosts, path } = source.route;
+    const fallbacks = hosts.flatMap((host) => findLabeledRoute(remaining, host, path) ?? []);
+    const isRemoved = after.Labels[getRouteLabel(name, "host")] === undefined;
+    return isRemoved && fallbacks.some((fallback) => isLessRestricted(fallback, source));
+  });
+  return [...getServiceSettings(after).routes, ...exposedRoutes.map(({ route }) => route)].flatMap(({ name, hosts }) =>
     accessKeys
       .map((key) => getRouteLabel(name, key))
       .filter((label) => before.Labels[label] !== undefined && after.Labels[label] === undefined)
