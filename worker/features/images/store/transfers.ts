@@ -46,7 +46,7 @@ export async function serveUpload(store: BlobStore, body: unknown, stream: Duple
 
 /** Inspects the layer while it arrives, because decompressing a layer takes about as long as a fast upload. */
 async function storeLayer(store: BlobStore, source: AsyncIterable<Buffer>, signal: AbortSignal): Promise<BlobReceipt> {
-  const copy = new PassThrough({ highWaterMark: 4 * chunkSize });
+  const copy = new PassThrough();
   const inspection = inspectLayer(copy, signal).finally(() => copy.destroy());
   // The error is thrown below, unless the write fails too. The write's error is then the cause.
   inspection.catch(() => undefined);
