@@ -45,8 +45,18 @@ export function listFailingTasks(spec: ServiceSpec, tasks: readonly Task[], now:
     const [last] = started;
     if (running !== undefined) return isInCrashLoop(running, started, now) ? running : [];
     if (last === undefined || !isExitState(last.Status.State) || finished.includes(last)) return [];
+    // A replacement that is still starting after a single failure, such as a reboot, is not part of a crash loop.
+    const isReplaced = history[0] !== last;
+    const quickExits = started
+      .slice(0, 2)
+      .filter((task) => isExitState(task.Status.State) && getLifetimeMs(task) < crashLoopMs);
+    if (isReplaced && quickExits.length < 2) return [];
     return history.find(({ Status }) => Status.ContainerStatus?.ContainerID) ?? last;
   });
+}
+
+function getLifetimeMs({ Status, CreatedAt }: Task): number {
+  return Date.parse(Status.Timestamp) - Date.parse(CreatedAt);
 }
 
 function isExitState(state: string): boolean {
@@ -60,7 +70,7 @@ function isInCrashLoop(running: Task, history: readonly Task[], now: number): bo
     .filter((task) => task !== running)
     .slice(0, 2)
     .filter((task) => task.Status.State === "failed" && getVersion(task) === getVersion(running))
-    .map(({ Status, CreatedAt }) => Date.parse(Status.Timestamp) - Date.parse(CreatedAt))
+    .map(getLifetimeMs)
     .filter((lifetimeMs) => lifetimeMs < crashLoopMs);
   const uptimeMs = now - Date.parse(running.Status.Timestamp);
   return lifetimes.length === 2 && uptimeMs < Math.max(...lifetimes) + lifetimeMarginMs;

@@ -127,6 +127,17 @@ describe("createPlan", () => {
       expect(result.volumes.size).toBe(running);
     });
 
+    it.each([
+      [1, undefined],
+      [2, 1],
+    ])(
+      "needs both failures to report a crash loop while the next task is starting (failures: %i)",
+      (count, failing) => {
+        const tasks = [...failed.slice(0, count), createTask(20, "starting")];
+        expect(plan({ services: [createService(1, "data")], tasks }).services[0]?.failing).toBe(failing);
+      },
+    );
+
     it("keeps the volume copy of slot 1 when another replica runs", () => {
       const tasks = [...failed, ...createTasks("-b")];
       const { volumes } = plan({ services: [createService(2, "data")], tasks, containers: new Map([["b", [mount]]]) });
