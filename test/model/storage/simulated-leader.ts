@@ -8,7 +8,7 @@ import type { Controller, Job, LeaderPort } from "../../../manager/io/controller
 import { VirtualLeader } from "../../../manager/io/controller/test/virtual-leader.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { missingPathsQuery } from "../../../model/parse/node-queries.ts";
+import { missingPathsQuery, standbyCopyQuery } from "../../../model/parse/node-queries.ts";
 import { standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -23,7 +23,7 @@ interface Message extends Pick<PromiseWithResolvers<unknown>, "resolve" | "rejec
   /** Undefined for a command. */
   readonly nodeId: NodeId | undefined;
   readonly deliver: () => unknown;
-  /** Set on the steps of a standby's refresh. They repeat in an idle cluster, so they are not counted. */
+  /** Set on the refreshes and checks of a standby. They repeat in an idle cluster, so they are not counted. */
   readonly isPeriodic: boolean;
 }
 
@@ -140,7 +140,8 @@ export class SimulatedLeader {
           nodeId,
           signal,
           () => this.#handle(nodeId, topic, body),
-          topic === missingPathsQuery.topic && !this.#world.state.has("service", "trait", "moving"),
+          topic === standbyCopyQuery.topic ||
+            (topic === missingPathsQuery.topic && !this.#world.state.has("service", "trait", "moving")),
         ),
     });
   }

@@ -76,6 +76,10 @@ export class SimulatedStandbys {
     }
   }
 
+  hasCopy(id: string): boolean {
+    return this.#files.get(id)?.current !== undefined;
+  }
+
   /** A user has accepted the loss of the source's data only once the failover is committed. */
   checkEntry(changes: readonly AppliedChange[]): void {
     for (const { change, before } of changes) {

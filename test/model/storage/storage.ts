@@ -18,6 +18,7 @@ import {
   missingPathsQuery,
   missingVolumesQuery,
   outsideDataQuery,
+  standbyCopyQuery,
   volumeMarkQuery,
 } from "../../../model/parse/node-queries.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
@@ -297,6 +298,8 @@ export class Storage {
         return this.#mover.run(nodeId, body as MoveOperation);
       case standbyOperationChannel:
         return this.#standbys.run(nodeId, this.#getDisk(nodeId), body as StandbyOperation);
+      case standbyCopyQuery.topic:
+        return this.#standbys.hasCopy(body as string);
       case fingerprintsQuery.topic:
         return this.#mover.getVersions(nodeId, (body as VolumesQuery).names).map(String);
       case missingPathsQuery.topic:
