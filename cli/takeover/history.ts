@@ -32,6 +32,14 @@ export function listFinishedTasks({ TaskTemplate }: ServiceSpec, tasks: readonly
 }
 
 /**
+ * Whether exit code 0 may mean that a server was stopped, for example by a reboot. Both servers and one-off tasks
+ * commonly have the condition "on-failure". Unlike "none", that condition also allows a task to run more than once.
+ */
+export function mayBeStoppedServer({ TaskTemplate }: ServiceSpec): boolean {
+  return TaskTemplate.RestartPolicy?.Condition === "on-failure";
+}
+
+/**
  * Lists one task for each slot whose tasks keep exiting: the last task that had a container, because its node has the
  * data. `now` is the manager's time.
  */

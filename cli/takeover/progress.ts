@@ -2,7 +2,7 @@ import { CliError } from "../../client/error.ts";
 import type { Service, Task } from "../../model/api/responses.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
-import { getSlot } from "./history.ts";
+import { getSlot, mayBeStoppedServer } from "./history.ts";
 import {
   getAppliedStep,
   getReplicas,
@@ -28,7 +28,7 @@ export interface StartingService {
 const crashLoopMs = 60_000;
 
 /**
- * Lists the last exited task of each slot, if it has exited with code 0. Such a slot counts as started: a one-off task
+ * Lists the last exited task of each slot, if it has exited with code 0. Such a slot is not restarted: a one-off task
  * must not run again, and a worker that exits after each batch never keeps running. `oldIds` are the tasks that had
  * exited before this command. They may be older than the switch, so they count only until the next task is started.
  */
@@ -44,9 +44,9 @@ export function listCompletedTasks(
     return [];
   const hasNextTask = (exited: Task): boolean =>
     tasks.some((task) => getSlot(task) === getSlot(exited) && task.DesiredState === "running" && !hasExited(task));
-  return listLastExitedTasks(tasks).filter(
-    (task) => task.Status.State === "complete" && !(oldIds.has(task.ID) && hasNextTask(task)),
-  );
+  // If the user has restarted a stopped server, its next task must be monitored.
+  const isReplaced = (task: Task): boolean => (oldIds.has(task.ID) || mayBeStoppedServer(Spec)) && hasNextTask(task);
+  return listLastExitedTasks(tasks).filter((task) => task.Status.State === "complete" && !isReplaced(task));
 }
 
 /**
@@ -124,10 +124,19 @@ export function hasExhaustedSlot(starting: StartingService): boolean {
 }
 
 /** Describes why the service has not started yet, or returns undefined if it has. */
-export function describeProgress(starting: StartingService): string | undefined {
+export function describeProgress(starting: StartingService, cli: string): string | undefined {
   const { record, service, tasks, completed } = starting;
-  const startedTasks = [...tasks.filter(isRunning), ...completed];
+  const running = tasks.filter(isRunning);
+  const startedTasks = mayBeStoppedServer(service.Spec) ? running : [...running, ...completed];
   const [started, expected] = [countSlots(startedTasks), countExpectedTasks(starting)];
+  if (started < expected && countSlots([...running, ...completed]) > started) {
+    const { Name, Mode } = service.Spec;
+    const skip = Mode.Replicated === undefined ? `rm ${Name}` : `scale --detach ${Name}=${started}`;
+    return (
+      `a task has exited with code 0, and its restart policy does not restart it. Run \`${cli} service update --force ${Name}\` ` +
+      `on a manager, or \`${cli} service ${skip}\` if it was a one-off task`
+    );
+  }
   if (started < expected) {
     const error = tasks.toSorted((a, b) => a.CreatedAt.localeCompare(b.CreatedAt)).findLast(({ Status }) => Status.Err)
       ?.Status.Err;

@@ -208,6 +208,10 @@ describe.each(["start", "back"] as const)("takeover %s", (command) => {
   });
 });
 
+function forceUpdate(spec: ServiceSpec): ServiceSpec {
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 1 } };
+}
+
 describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (command) => {
   /** Deploys `web` and `app`. After the switch, each task of `app` exits. Returns the IDs of those tasks. */
   async function deployExitingApp(world: FakeTakeover, app: ServiceSpec, State: string, afterMs: number) {
@@ -277,11 +281,42 @@ describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (comma
 
   it("does not rerun a task that has completed", async () => {
     const world = new FakeTakeover();
-    const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure" } }, "data");
+    const app = createSpec("app", 1, { RestartPolicy: { Condition: "none" } }, "data");
     const appTasks = await deployExitingApp(world, app, "complete", 2_000);
     expect(await expectSuccess(world, command, ["web m1"])).toContain("service app has exited with code 0");
     expect(appTasks.size).toBe(1);
   });
+
+  it("monitors a stopped server again after the user has restarted it", async () => {
+    const world = new FakeTakeover();
+    const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure" } });
+    await deployExitingApp(world, app, "complete", 2_000);
+    world.onLog = (line) => {
+      if (!line.includes("update --force app` on a manager")) return;
+      world.onTick = () => undefined;
+      world.clusters[targets[command]].update("app", forceUpdate);
+    };
+    expect(await expectSuccess(world, command, ["app m1", "web m1"])).not.toContain("Warning: a task of service app");
+  });
+
+  it.each(["update --force app", "scale --detach app=0", "the other command"])(
+    "fails if a task with the condition on-failure has exited with code 0, and recovers with %s",
+    async (advice) => {
+      const world = new FakeTakeover();
+      const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure" } }, "data");
+      const appTasks = await deployExitingApp(world, app, "complete", 2_000);
+      const output = await world.run(command);
+      expect(output).toMatch(/app: a task has exited with code 0(.*\n)+failed$/);
+      expect(appTasks.size).toBe(1);
+      world.onTick = () => undefined;
+      if (advice === "the other command")
+        return void (await expectSuccess(world, command === "start" ? "back" : "start", ["app m1", "web m1"]));
+      expect(output).toContain(`\`${command === "start" ? "skein" : "docker"} service ${advice}\``);
+      const isOneOff = advice.startsWith("scale");
+      world.clusters[targets[command]].update("app", isOneOff ? scale(0) : forceUpdate);
+      await expectSuccess(world, command, isOneOff ? ["web m1"] : ["app m1", "web m1"]);
+    },
+  );
 });
 
 describe.each([undefined, "data"])("a crash loop in Swarm (volume: %s)", (volume) => {
@@ -327,10 +362,11 @@ describe.each(["start", "back"] as const)("takeover %s, with a one-off task", (c
     return { world, finish };
   }
 
+  const condition = command === "start" ? "on-failure" : "none";
   it.each([
     ["none", 1, undefined, []],
-    ["on-failure", 1, "data", []],
-    ["on-failure", 2, "data", ["w2"]],
+    [condition, 1, "data", []],
+    [condition, 2, "data", ["w2"]],
     ["none", "global", undefined, ["m1", "w2"]],
   ] as const)(
     "does not run it again after an interruption at any write (condition %s, replicas %s, volume %s)",
@@ -431,6 +467,16 @@ describe("takeover back", () => {
     world.wait(5);
     expect(world.listContainers()).toEqual(before);
   }
+
+  it.each([1, "global"] as const)("starts a server that a reboot has stopped in Skein (replicas %s)", async (count) => {
+    const world = new FakeTakeover();
+    const spec = createSpec("db", count, { RestartPolicy: { Condition: "on-failure" } }, "db");
+    world.deploy(spec, count === 1 ? ["w1"] : []);
+    await world.run("start");
+    for (const { hostname, Status } of world.clusters.Skein.listRunning())
+      if (hostname === "w1") Status.State = "complete";
+    await expectSuccess(world, "back", count === 1 ? ["db w1"] : ["db m1", "db w1", "db w2"]);
+  });
 
   it("recreates a service that was removed from Swarm", async () => {
     const world = await createTakenOverWorld();

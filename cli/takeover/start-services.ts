@@ -75,7 +75,7 @@ export async function startServices(takeover: Takeover, orchestrator: Orchestrat
       const obstacle =
         failures.get(Name) ??
         (await restartIfExhausted(takeover, orchestrator, starting, exhaustedSince).catch(getCliMessage)) ??
-        describeProgress(starting);
+        describeProgress(starting, cli);
       if (obstacle !== undefined) obstacles.push(`${Name}: ${obstacle}`);
     }
     if (obstacles.length > 0 || failures.size > 0) {

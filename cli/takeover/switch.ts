@@ -6,7 +6,7 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitUntil } from "../machine/session.ts";
-import { getSlot, listFinishedTasks } from "./history.ts";
+import { getSlot, listFinishedTasks, mayBeStoppedServer } from "./history.ts";
 import { describeFailure, describeLostNodes } from "./nodes.ts";
 import { dropFinishedSlot } from "./scaling.ts";
 import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
@@ -69,11 +69,11 @@ async function saveFinishedTasks(takeover: Takeover, source: Orchestrator): Prom
     const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
     const phase = service?.Spec.Labels?.[switchLabel];
     if (service === undefined || isJob(record.spec) || phase === "stopped") return record;
-    // The switch itself may have made a task fail, so a failure is final only if it has happened before the switch.
-    const isFailureFinal = source === "Swarm" && phase === undefined;
+    // A task that ran before the switch must run again, unless it is certain that the task has done its work.
+    const isBeforeSwitch = source === "Swarm" && phase === undefined;
     const own = tasks.filter(({ ServiceID }) => ServiceID === service.ID);
     return listFinishedTasks(service.Spec, own)
-      .filter(({ Status }) => isFailureFinal || Status.State === "complete")
+      .filter(({ Status }) => isBeforeSwitch || (Status.State === "complete" && !mayBeStoppedServer(service.Spec)))
       .map((task) => {
         const nodeId = members.find(({ id }) => state.ids[id] === task.NodeID)?.id ?? task.NodeID ?? "";
         return { id: task.ID, slot: `${getSlot(task)}`, nodeId };

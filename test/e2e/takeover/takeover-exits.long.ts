@@ -23,7 +23,7 @@ beforeAll(async () => {
   const services = {
     crash: createExitingService("crash", "sleep 3; exit 1", { delay: "1s" }),
     batch: createExitingService("batch", "sleep 2; exit 0", { delay: "1s" }),
-    once: createExitingService("once", "sleep 2; exit 0", { condition: "on-failure" }),
+    once: createExitingService("once", "sleep 2; exit 0", { condition: "none" }),
     late: createExitingService("late", "sleep 10; exit 1", { delay: "1s", max_attempts: 1 }),
     loop: createExitingService("loop", "sleep 3; exit 1", { delay: "1s" }),
     done: createExitingService("done", "exit 0", { condition: "none" }),
