@@ -174,3 +174,23 @@ test("rejects a task whose volume is deleted between the check and the creation 
   expect(harness.leader.lastOf("t1")?.error).toContain("volume data was deleted");
   expect([await engine.volume("data"), await engine.list(label.managed)]).toEqual([undefined, []]);
 });
+
+test("rejects both tasks that share a volume which is deleted while their containers are created", async () => {
+  await engine.createVolume("data", {});
+  const create = engine.create.bind(engine);
+  const find = vi.spyOn(engine.volumeStore, "find");
+  const deletion = until("the check of both tasks", () => find.mock.settledResults.length >= 2).then(() =>
+    engine.removeVolume("data"),
+  );
+  vi.spyOn(engine, "create").mockImplementation(async (plan) => {
+    await deletion;
+    return await create(plan);
+  });
+  const expectedVolumes = [{ name: "data", hasData: true, decidedAt: 0 }];
+  const pinned = { volumeStoreId: await engine.volumeStore.id(), expectedVolumes };
+  harness.leader.assign(mounting("t1", undefined, pinned), mounting("t2", undefined, pinned));
+  const readStates = () => ["t1", "t2"].map((id) => harness.leader.lastOf(id)?.state);
+  await until("both results", () => readStates().every((state) => state === "rejected" || state === "running"));
+  expect(readStates()).toEqual(["rejected", "rejected"]);
+  expect([await engine.volume("data"), await engine.list(label.managed)]).toEqual([undefined, []]);
+});

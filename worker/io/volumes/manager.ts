@@ -1,5 +1,6 @@
 import { EngineError } from "../../../base/docker/error.ts";
 import { precondition } from "../../../base/error.ts";
+import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
@@ -28,6 +29,8 @@ export class VolumeInUseError extends Error {
 export class VolumeManager {
   readonly #engine: Engine;
   readonly #log: Log;
+  /** The container creations, by volume name. */
+  readonly #creations = new KeyedQueue();
 
   constructor(engine: Engine, log: Log) {
     this.#engine = engine;
@@ -77,10 +80,25 @@ export class VolumeManager {
    * PRECONDITION.
    */
   async createWithExistingData<Container extends { readonly id: string }>(
-    { plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">,
+    request: Omit<VolumeCheckRequest, "assignments">,
     create: (plan: ContainerPlan) => Promise<Container>,
   ): Promise<Container> {
-    const names = listRequiredVolumes(plan, task);
+    // Tasks that share a volume take turns. Otherwise one task would accept the volume that was recreated for the other.
+    // The fixed order of the names prevents a deadlock.
+    const names = [...new Set(listRequiredVolumes(request.plan, request.task))].sort();
+    const { signal } = new AbortController(); // `create` handles the cancellation of the task.
+    const acquire = ([name, ...rest]: readonly string[]): Promise<Container> =>
+      name === undefined
+        ? this.#createAndCheck(request, names, create)
+        : this.#creations.run(name, signal, () => acquire(rest));
+    return await acquire(names);
+  }
+
+  async #createAndCheck<Container extends { readonly id: string }>(
+    { plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">,
+    names: readonly string[],
+    create: (plan: ContainerPlan) => Promise<Container>,
+  ): Promise<Container> {
     if (names.length === 0) return await create(plan);
     // The engine applies a mount's labels only if it creates the volume.
     const addLabel = (mount: Mount): Mount => {
