@@ -48,7 +48,11 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
       service !== undefined && !satisfiesConstraints(getConstraints(getServingService(service).spec.TaskTemplate), node)
     );
   };
-  const otherCopies = findRivalCopies(copies, nodeCopy).filter(
+  const rivals =
+    nodeCopy?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas)
+      ? listSuccessors(copies, nodeCopy)
+      : findRivalCopies(copies, nodeCopy);
+  const otherCopies = rivals.filter(
     (copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode),
   );
   const decidedAt = getDecisionTime(copies, now);
@@ -78,6 +82,20 @@ function findRivalCopies(copies: readonly Volume[], chosen: Volume | undefined):
     isOutdatedCopy(old) && old.replacedBy === current.hostname;
   const rivals = others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
   return rivals.length > 0 ? rivals : others;
+}
+
+function hasSeveralReplicas({ spec, stoppedSlots = [] }: Service): boolean {
+  return (spec.Mode.Replicated?.Replicas ?? 0) > 1 || stoppedSlots.length > 1;
+}
+
+/** Returns the copy that replaced `old`, the copy that replaced that copy, and so on. All belong to the same replica. */
+function listSuccessors(copies: readonly Volume[], old: Volume): readonly Volume[] {
+  const others = copies.filter((copy) => copy !== old);
+  const [next, rest] = [
+    others.filter(({ hostname }) => hostname === old.replacedBy),
+    others.filter(({ hostname }) => hostname !== old.replacedBy),
+  ];
+  return [...new Set(next.flatMap((copy) => [copy, ...listSuccessors(rest, copy)]))];
 }
 
 /** Abandons the copy of a volume on one node, so that no task waits for it. */
