@@ -52,9 +52,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     nodeCopy?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas)
       ? listSuccessors(copies, nodeCopy)
       : findRivalCopies(copies, nodeCopy);
-  const otherCopies = rivals.filter(
-    (copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode),
-  );
+  const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
   const storeId = draft.volumeReport(node.id)?.storeId;

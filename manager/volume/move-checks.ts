@@ -234,8 +234,14 @@ export function keepsMinAvailable(view: View, service: Service, slot: number): b
   return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;
 }
 
-export function hasSlotStopped(view: View, service: Service, slot: number): boolean {
-  return getSlotTasks(view, service, slot).every((task) => isTerminal(task) || (!isAssigned(task) && !isLive(task)));
+/**
+ * Whether the slot has stopped using the volumes on both nodes of the move. A task on another node does not count: if
+ * the replica was recovered from a lost node, its task there never reports that it has stopped.
+ */
+export function hasSlotStopped(view: View, service: Service, { slot, from, to }: ActiveMove): boolean {
+  return getSlotTasks(view, service, slot)
+    .filter(({ nodeId }) => nodeId === undefined || nodeId === from || nodeId === to)
+    .every((task) => isTerminal(task) || (!isAssigned(task) && !isLive(task)));
 }
 
 function belongsToSlot(task: Task, service: Service, slot: number): boolean {

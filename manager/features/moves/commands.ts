@@ -219,7 +219,7 @@ function commitMove(
   { fingerprints, pendingStart, keptVolumes = [], now }: MoveStep & { readonly kind: "commit"; readonly now: Instant },
 ): void {
   const { slot, volumes: names, from, to } = move;
-  if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
+  if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, move))
     throw precondition("the task has not stopped");
   switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
   const expiresAt = now + getOldCopyRetentionMs(service.spec);

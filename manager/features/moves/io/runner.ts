@@ -212,7 +212,7 @@ export class MoveRunner {
   async #awaitStop(): Promise<void> {
     const { ContainerSpec } = getServingService(this.#service).spec.TaskTemplate;
     const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = ContainerSpec;
-    await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, this.#move.slot), {
+    await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, this.#move), {
       ms: StopGracePeriod / nanosPerMs + 2 * times.unkillableMs,
       error: "the task did not stop",
     });
