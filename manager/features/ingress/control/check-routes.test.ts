@@ -1,8 +1,10 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { SkeinError } from "../../../../base/error.ts";
+import { asId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { nodeStatus } from "../../../plan/scenario/leader.ts";
 import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { apply } from "../../../store/state.ts";
@@ -252,4 +254,12 @@ test("rejects forward-auth unless its service has an unprotected route for the p
   create("web", "sso/oauth2/auth");
   expect(getService("web").spec.Name).toBe("web");
   expect(create("other", "web/")).toMatch(error);
+});
+
+test("warns that a new restriction does not reach the proxy of a node that is down", () => {
+  create("web", route("a.test"));
+  scenario.world.observe(nodeStatus(asId<"node">("w1"), "down"));
+  const restricted = route("a.test", "allow=10.0.0.0/8");
+  expect(update("web", restricted)).toMatch(/^ok: label skein.http.allow does not apply yet .* reconnect w1,/);
+  expect(update("web", `${restricted} skein.http.sticky=true`)).toBe("ok");
 });

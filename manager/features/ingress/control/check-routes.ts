@@ -9,6 +9,7 @@ import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
 import { formatHostnames, isListening } from "../../../../model/node/description.ts";
+import { isDownOrLocked } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { requireRouteOptionSupport } from "../../../compat/requirements.ts";
@@ -42,7 +43,20 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   return [
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
+    ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
     ...(check.isRollback === true && check.service ? listRemovedAccessChecks(draft, check.service, spec) : []),
+  ];
+}
+
+/** A proxy keeps its last configuration while skeind is stopped or disconnected, and its node then counts as down. */
+function listStaleProxyWarnings(draft: Draft, before: Service, after: ServiceSpec): readonly string[] {
+  const changedLabel = getServiceSettings(after)
+    .routes.flatMap(({ name }) => accessKeys.map((key) => getRouteLabel(name, key)))
+    .find((label) => after.Labels[label] !== undefined && after.Labels[label] !== before.spec.Labels[label]);
+  const nodes = changedLabel === undefined ? [] : listIngressNodes(draft).filter(isDownOrLocked);
+  if (nodes.length === 0) return [];
+  return [
+    `label ${changedLabel} does not apply yet on nodes that are down or locked, whose proxies may still serve requests: reconnect ${formatHostnames(nodes)}, or block ports ${proxyPorts.http} and ${proxyPorts.https} there`,
   ];
 }
 
