@@ -49,6 +49,11 @@ export function listCompletedTasks(
   return listLastExitedTasks(tasks).filter((task) => task.Status.State === "complete" && !isReplaced(task));
 }
 
+/** Lists the completed tasks whose slots count as started. */
+function listAcceptedExits({ service, completed }: StartingService): readonly Task[] {
+  return mayBeStoppedServer(service.Spec) ? [] : completed;
+}
+
 /**
  * Names a started service that may still be in a crash loop, or returns undefined if it is stable. A task must
  * outlive the task that has failed before it. The lifetime is an upper bound, because it includes the restart delay.
@@ -58,7 +63,7 @@ export function describeInstability(
   monitorMs: number,
   getUptimeMs: (task: Task) => number,
 ): string | undefined {
-  const { tasks, completed } = starting;
+  const { tasks } = starting;
   const lifetimes = new Map(
     listLastExitedTasks(tasks)
       .filter(({ Status }) => Status.State === "failed")
@@ -68,7 +73,7 @@ export function describeInstability(
   const stable = tasks.filter(
     (task) => isRunning(task) && getUptimeMs(task) >= monitorMs + (lifetimes.get(getSlot(task)) ?? 0),
   );
-  if (countSlots([...stable, ...completed]) >= countExpectedTasks(starting)) return undefined;
+  if (countSlots([...stable, ...listAcceptedExits(starting)]) >= countExpectedTasks(starting)) return undefined;
   return `${starting.record.spec.Name}${lifetimes.size === 0 ? "" : " (a task has failed)"}`;
 }
 
@@ -126,10 +131,10 @@ export function hasExhaustedSlot(starting: StartingService): boolean {
 /** Describes why the service has not started yet, or returns undefined if it has. */
 export function describeProgress(starting: StartingService, cli: string): string | undefined {
   const { record, service, tasks, completed } = starting;
-  const running = tasks.filter(isRunning);
-  const startedTasks = mayBeStoppedServer(service.Spec) ? running : [...running, ...completed];
+  const startedTasks = [...tasks.filter(isRunning), ...listAcceptedExits(starting)];
   const [started, expected] = [countSlots(startedTasks), countExpectedTasks(starting)];
-  if (started < expected && countSlots([...running, ...completed]) > started) {
+  const wantedTasks = tasks.filter((task) => task.DesiredState === "running" && !hasExited(task));
+  if (mayBeStoppedServer(service.Spec) && completed.length > 0 && countSlots(wantedTasks) < expected) {
     const { Name, Mode } = service.Spec;
     const skip = Mode.Replicated === undefined ? `rm ${Name}` : `scale --detach ${Name}=${started}`;
     return (

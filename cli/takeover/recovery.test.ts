@@ -478,6 +478,22 @@ describe("takeover back", () => {
     await expectSuccess(world, "back", count === 1 ? ["db w1"] : ["db m1", "db w1", "db w2"]);
   });
 
+  it("monitors a global server whose task on another node had finished before the takeover", async () => {
+    const world = new FakeTakeover();
+    world.deploy(createSpec("agent", "global", { RestartPolicy: { Condition: "on-failure" } }));
+    const finished = world.clusters.Swarm.tasks.filter(({ NodeID }) => NodeID !== "m1");
+    for (const task of finished) task.Status = { State: "complete" };
+    world.wait(1);
+    await world.run("start");
+    // Swarm keeps the history of a global service.
+    world.onTick = () =>
+      world.clusters.Swarm.tasks.push(...finished.map((task) => ({ ...task, DesiredState: "shutdown" })));
+    world.monitorMs = 20_000;
+    const startedAt = world.now;
+    expect(await world.run("back")).toMatch(/services are running in Swarm\.$/);
+    expect(world.now - startedAt).toBeGreaterThan(world.monitorMs);
+  });
+
   it("recreates a service that was removed from Swarm", async () => {
     const world = await createTakenOverWorld();
     world.clusters.Swarm.remove("db");
