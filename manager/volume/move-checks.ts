@@ -118,6 +118,8 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
       return `volume ${name} on ${hostname} is also used by a canary task: promote the update or roll it back first`;
     const other = users.find((task) => !belongsToSlot(task, service, plan.slot));
     if (other === undefined) continue;
+    if (other.serviceId === service.id && other.release === undefined)
+      return `volume ${name} on ${hostname} is also used by another replica: run one replica, or use one volume per slot, such as data-{{.Task.Slot}}`;
     // Name the other service only if it is in the same stack, because the caller may not have access to other stacks.
     const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];
     const user = isVisible ? `${other.serviceName}.${other.slot || hostname}` : "a service of another stack";
