@@ -31,6 +31,8 @@ export interface Standby {
   /** The time of recent pauses that the intervals since then have not made up for. */
   readonly pauseDebtMs?: number;
   readonly error?: string;
+  /** The reason why the task could not start on the target, such as a missing image. Stays until a refresh succeeds. */
+  readonly taskError?: string;
   /** The number of consecutive refreshes that the target node has rejected. */
   readonly targetFailures?: number;
   /** The time since which the replica has had no copy from this source. Successive standbys inherit it. */

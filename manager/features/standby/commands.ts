@@ -29,6 +29,7 @@ export interface RefreshResult {
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
   readonly error?: string;
+  readonly taskError?: string;
 }
 
 type StandbyEvent =
@@ -104,7 +105,8 @@ function noteStandby(
     if (standby.capturedAt === event.capturedAt)
       draft.put("standby", event.hasCopy ? omit(standby, ["isMissing"]) : { ...standby, isMissing: true });
   } else if (standby.retiredAt === undefined) {
-    const previous = omit(standby, event.capturedAt === undefined ? ["error"] : ["error", "isMissing"]);
+    const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
+    const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing"]);
     draft.put("standby", { ...previous, ...omit(event, ["kind"]) });
   }
   return done;

@@ -47,7 +47,7 @@ interface ReplicaState {
   readonly copy: CompleteStandby | undefined;
   /** The reason why a failover is impossible, or else the error of the last refresh. */
   readonly error: string | undefined;
-  /** Set if the copy was deleted, or if the replica could not switch to it. */
+  /** Set if the copy was deleted, or if the replica could not switch to it or start on it. */
   readonly isBlocked: boolean;
 }
 
@@ -62,9 +62,10 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     const isReserved =
       copy?.isInstalling === true || (service.move?.slot === slot && service.move.endedAt === undefined);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
-    const refreshError = missing === undefined ? active?.error : [missing, active?.error ?? []].flat().join("; ");
+    const defect = missing ?? copy?.taskError;
+    const refreshError = [...new Set([defect ?? [], active?.error ?? []].flat())].join("; ") || undefined;
     const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? refreshError;
-    return [{ source, active, copy, error, isBlocked: (obstacle ?? missing) !== undefined }];
+    return [{ source, active, copy, error, isBlocked: (obstacle ?? defect) !== undefined }];
   });
 }
 

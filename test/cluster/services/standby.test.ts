@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
+import { StandbyHandler } from "../../../worker/features/standby/handler.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
@@ -48,15 +49,15 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     return `${storage}/${JSON.parse(fs.readFileSync(`${storage}/standby.json`, "utf8")).current}/db_data/${file}`;
   }
 
-  /** Makes a refresh due, and waits for its result. */
-  async function refresh(): Promise<StandbyStatus> {
+  /** Makes a refresh due, and waits for its result. `previous` is stored as the result of the last refresh. */
+  async function refresh(previous: { readonly error?: string } = {}): Promise<StandbyStatus> {
     const leader = assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
     const findActive = () => [...leader.view().standbys()].find(({ retiredAt }) => retiredAt === undefined);
     const { id } = await until(
       "the first refresh",
       async () => findActive()?.attemptedAt !== undefined && findActive(),
     );
-    const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0 } as const;
+    const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0, ...previous } as const;
     await leader.submit({ kind: "noteStandby", standbyId: id, event }, AbortSignal.timeout(10_000));
     await until("the refresh", async () => findActive()?.attemptedAt !== 0);
     return await untilStatus(() => true);
@@ -84,6 +85,34 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     const [pauses, before] = [countPauses(), await untilStatus(() => true)];
     expect((await refresh()).Copy?.CapturedAt).not.toBe(before.Copy?.CapturedAt);
     expect(countPauses()).toBe(pauses);
+  });
+
+  test("reports a problem while the task could not start on the standby's node", async () => {
+    const listProblems = () =>
+      findProblems(assertPresent(world.node("m1").node.appliedRows(), "the cluster state"), Date.now());
+    const problem = expect.objectContaining({
+      title: "The standby copy of db cannot be used",
+      cause: "node w2: No such image: busybox",
+    });
+    const { run } = StandbyHandler.prototype;
+    let failingStep = "pull";
+    const spy = vi.spyOn(StandbyHandler.prototype, "run");
+    spy.mockImplementation(async function (this: StandbyHandler, operation, signal) {
+      if (operation.kind !== failingStep) return await run.call(this, operation, signal);
+      throw new Error(failingStep === "pull" ? "No such image: busybox" : "injected failure");
+    });
+    onTestFinished(() => spy.mockRestore());
+    await refresh();
+    await untilStatus(({ Error: error }) => error !== undefined);
+    expect(listProblems()).toContainEqual(problem);
+    // A source that fails during a refresh must not hide the problem from the user who then fails over.
+    failingStep = "stage";
+    await refresh({ error: "earlier failure" });
+    expect((await cli("service", "failover", "--dry-run", "db")).stderr).toMatch(/No such image.*injected failure/);
+    failingStep = "";
+    await refresh({ error: "earlier failure" });
+    await untilStatus(({ Error: error }) => error === undefined);
+    expect(listProblems()).toEqual([]);
   });
 
   test("keeps the previous copy when the source is empty", async () => {

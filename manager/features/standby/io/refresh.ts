@@ -65,7 +65,7 @@ export class Refresh {
         async (signal) => {
           await this.#copy(signal);
           await this.#note();
-          await this.#blameTarget(() => this.#prepareTask(signal));
+          await this.#blameTarget(() => this.#checkTask(signal));
         },
       );
     } catch (error) {
@@ -106,6 +106,17 @@ export class Refresh {
     this.#requireSource();
     await run(to, { kind: "publish", captureId, capturedAt });
     this.#result = { ...this.#result, capturedAt, filledVolumes };
+  }
+
+  /** The copy stays recent after such a failure, so its age would never cause an alert. */
+  async #checkTask(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#prepareTask(signal);
+    } catch (error) {
+      if (!signal.aborted && !isInterruption(error))
+        this.#result = { ...this.#result, taskError: sanitizeText(getErrorMessage(error)) };
+      throw error;
+    }
   }
 
   /** Throws unless the target has everything else that the task needs. */
