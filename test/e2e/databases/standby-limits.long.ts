@@ -4,7 +4,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
-import { docker, engine, eventually, lab, skein, skeinTry } from "../harness/cluster.ts";
+import { docker, engine, eventually, lab, skein, skeinTry, splitLines } from "../harness/cluster.ts";
 import { previousSkeind } from "../upgrade/previous-version.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer } from "./postgres-client.ts";
@@ -123,11 +123,17 @@ test("starts the service on a complete copy after its refreshes have failed for 
   expect(await execInService("w2", "db", "md5sum", "/data/blob")).toBe(checksum);
 });
 
-test("reports a copy that was pruned on its node, and replaces it", async () => {
+test("reports a copy that was deleted on its node, and replaces it", async () => {
   rmSync(getFiller("w2"));
   await docker("m1", "node", "update", "--availability", "active", "m1");
   await untilStandby(({ Target, Copy }) => Target?.Hostname === "m1" && Copy !== undefined);
-  expect(await engine("m1", "volume", "prune", "--all", "--force")).toContain("skein-standby-");
+  // Engine 20.10 rejects `volume prune --all`, so remove the volume that it would select.
+  await engine(
+    "m1",
+    "volume",
+    "rm",
+    await engine("m1", "volume", "ls", "-qf", "dangling=true", "-f", "name=skein-standby-"),
+  );
   expect((await untilStandby(({ Copy }) => Copy === undefined)).Error).toContain("was deleted on m1");
   await untilStandby(({ Copy, Error: error }) => Copy !== undefined && error === undefined);
 });
@@ -141,7 +147,9 @@ test("returns to a kept copy with the commands of the manual", async () => {
   const volume = /m1 keeps a copy .* volume (\S+);/.exec(await skein("m1", "service", "explain", "db"))?.[1];
   const manual = readFileSync(new URL("../../../docs/guides/standby.md", import.meta.url), "utf8");
   const copy = `${/'(cd \/from.*)'/.exec(manual)?.[1]}`.replace("shop_data", "db");
-  await skein("m1", "service", "stop", "db");
+  // Without --detach, the command would wait for the task on the lost node.
+  await skein("m1", "service", "stop", "--detach", "db");
+  for (const id of splitLines(await engine("m1", "ps", "-qf", "volume=db"))) await engine("m1", "wait", id);
   await engine("m1", "run", "--rm", "-v", `${volume}:/from:ro`, "-v", "db:/to", databaseImage, "sh", "-c", copy);
   await skein("m1", "volume", "use", "db", "--node", "m1");
   await skein("m1", "service", "start", "db");
