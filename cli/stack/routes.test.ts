@@ -335,3 +335,55 @@ test("keeps the protected path of a pruned service until its successor exists", 
     ["Stopping service shop_office", "Creating service shop_back", "Removing service shop_office"],
   ]);
 });
+
+const privateRoute = `${publicRoute}, allow: 10.0.0.0/8`;
+const staffRoute = `${publicRoute}, allow: 0.0.0.0/0`;
+
+test.each([
+  [
+    "the remaining route has a wider allow list",
+    [createService("web", `${staffRoute}, admin: { ${adminRoute} }`)],
+    [createService("web", staffRoute), createService("office", adminRoute)],
+    ["Creating service shop_office", "Updating service shop_web"],
+  ],
+  [
+    "the rest of a protected host becomes public",
+    [createService("web", privateRoute)],
+    [createService("web", publicRoute), createService("office", adminRoute)],
+    ["Creating service shop_office", "Updating service shop_web"],
+  ],
+  [
+    "a new public route takes the rest of a protected host",
+    [createService("office", privateRoute)],
+    [createService("web", publicRoute), createService("office", adminRoute)],
+    ["Updating service shop_office", "Creating service shop_web"],
+  ],
+  [
+    "its service takes over the host from a public route",
+    [createService("web", publicRoute), createService("office", adminRoute)],
+    [createService("office", privateRoute), createService("web", `${publicRoute}, path: /news`)],
+    ["Updating service shop_web", "Updating service shop_office"],
+  ],
+])("keeps a path protected during a deploy when %s", async (_, before, after, steps) => {
+  await deploy(createStack(...before));
+  const { exitCode, stdout } = await deploy(createStack(...after));
+  expect([exitCode, listSteps(stdout)]).toEqual([0, steps]);
+});
+
+test.each([
+  ["office", []],
+  ["office", ["--prune"]],
+  ["office", ["--prune", "--dry-run"]],
+  ["back", ["--prune"]],
+])(
+  "refuses to leave a protected path to an orphan's public route when %s takes the host with %j",
+  async (name, flags) => {
+    await deploy(createSplitStack("office"));
+    const { exitCode, stdout, stderr } = await deploy(createStack(createService(name, privateRoute)), ...flags);
+    expect([exitCode, listSteps(stdout), stderr]).toEqual([1, null, expect.stringContaining("shop_web would get its")]);
+    // The error's advice leads to the same file.
+    const advised = createStack(createService(name, `${privateRoute}, admin: { ${adminRoute} }`));
+    expect((await deploy(advised, "--prune")).exitCode).toBe(0);
+    expect((await deploy(createStack(createService(name, privateRoute)), "--prune")).exitCode).toBe(0);
+  },
+);

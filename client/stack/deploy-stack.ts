@@ -11,7 +11,7 @@ import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
-import { stopPredecessors } from "./route-handover.ts";
+import { stopPredecessors, withHandoverDependencies } from "./route-handover.ts";
 import { suggestRoutes } from "./traefik.ts";
 
 export type StackRequest = DeployRequest & {
@@ -31,19 +31,9 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const existing = options.prune === true ? await listStackServices(api, stack) : [];
   const orphans = findOrphanedServices(existing, request);
   await requireUnusedForAuth(api, request, orphans);
-  const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request, existing));
-  const otherOrphans = orphans.filter((service) => !servingOrphans.includes(service));
-  const handovers = listHandovers(
-    stack,
-    request.compose,
-    existing.map(({ Spec }) => Spec),
-  );
-  const predecessors = otherOrphans.filter(({ Spec }) => handovers.some(({ from }) => from === Spec.Name));
+  const { servingOrphans, predecessors, otherOrphans } = planRemovals(request, existing, orphans);
   await stopPredecessors(context, predecessors);
-  await removeServices(
-    context,
-    otherOrphans.filter((service) => !predecessors.includes(service)),
-  );
+  await removeServices(context, otherOrphans);
   await checkExternalNetworks(api, plan);
   const waitTargets = await applyStack(context, request);
   if (waitTargets === undefined) return 1;
@@ -58,6 +48,37 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   if (exitCode === 0) for (const line of formatStackUrls(stack, request.compose)) terminal.printLine(line);
   return exitCode;
+}
+
+interface Removals {
+  /** Removed after the deploy has succeeded. */
+  readonly servingOrphans: readonly Service[];
+  /** Stopped first, and removed once their protected routes have successors. */
+  readonly predecessors: readonly Service[];
+  /** Removed first. */
+  readonly otherOrphans: readonly Service[];
+}
+
+/** Decides when each orphan is removed. Throws if no order keeps the protected routes protected. */
+export function planRemovals(
+  request: StackRequest,
+  existing: readonly Service[],
+  orphans: readonly Service[],
+): Removals {
+  const { stack, compose } = request;
+  const getName = ({ Spec }: Service): string => Spec.Name;
+  const handovers = listHandovers(
+    stack,
+    compose,
+    existing.map(({ Spec }) => Spec),
+  );
+  const servingOrphans = orphans.filter((service) => servesUntilReplaced(service, request, existing));
+  const rest = orphans.filter((service) => !servingOrphans.includes(service));
+  const predecessors = rest.filter((service) => handovers.some(({ last }) => last === getName(service)));
+  const otherOrphans = rest.filter((service) => !predecessors.includes(service));
+  const pending = handovers.filter(({ first }) => !otherOrphans.map(getName).includes(first));
+  withHandoverDependencies(stack, compose.services ?? {}, pending, orphans.map(getName));
+  return { servingOrphans, predecessors, otherOrphans };
 }
 
 async function removeServices({ api, terminal }: ClientContext, services: readonly Service[]): Promise<void> {

@@ -2,7 +2,6 @@ import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getUploadedPath } from "../compose/convert/recorded-labels.ts";
-import { listHandovers } from "../compose/convert/route-handover.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
 import { diffService, type ServiceChange } from "../compose/convert/service-diff.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
@@ -12,11 +11,10 @@ import { CliError } from "../error.ts";
 import type { RequestedFile } from "../service/spec/attachment.ts";
 import { resolveFileReferences } from "../service/spec/file-references.ts";
 import { hasFailedRun, listStackServices, prepareSpec } from "./deploy-services.ts";
-import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
+import { findOrphanedServices, planRemovals, type StackRequest } from "./deploy-stack.ts";
 import { requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
-import { withHandoverDependencies } from "./route-handover.ts";
 import { type FilePreview, listMountedIds, previewFile } from "./secret-config.ts";
 import { suggestRoutes } from "./traefik.ts";
 
@@ -71,15 +69,7 @@ export async function previewStack(context: ClientContext, request: StackRequest
   const pruned = options.prune === true ? findOrphanedServices(existing, request) : [];
   await requireUnusedForAuth(api, request, pruned);
   // Throws if the deploy would find no safe order.
-  withHandoverDependencies(
-    stack,
-    compose.services ?? {},
-    listHandovers(
-      stack,
-      compose,
-      existing.map(({ Spec }) => Spec),
-    ),
-  );
+  planRemovals(request, existing, pruned);
   const remaining = existing.filter((service) => !pruned.includes(service));
   const rollbackIds = listMountedIds(remaining.map((item) => (isUpdated(item) ? item.Spec : item.PreviousSpec)));
   return [

@@ -10,19 +10,36 @@ import { sendSpec } from "../service/spec/send.ts";
 
 type Services = NonNullable<Compose["services"]>;
 
-/** Returns the services with additional dependencies, so that a service loses a URL only after its successor has it. */
-export function withHandoverDependencies(stack: string, original: Services, handovers: readonly Handover[]): Services {
+/**
+ * Returns the services with additional dependencies, so that they change in the order of the handovers. Throws if that is
+ * impossible. `prunedNames` lists the services that the deploy removes at its end.
+ */
+export function withHandoverDependencies(
+  stack: string,
+  original: Services,
+  handovers: readonly Handover[],
+  prunedNames: readonly string[] = [],
+): Services {
   const getKey = (name: string): string => name.slice(stack.length + 1);
   let services = original;
-  for (const { url, from, to } of handovers) {
-    const service = from.startsWith(`${stack}_`) ? services[getKey(from)] : undefined;
+  const findService = (name: string): Services[string] | undefined =>
+    name.startsWith(`${stack}_`) ? services[getKey(name)] : undefined;
+  for (const { url, first, last, successor } of handovers) {
+    const service = findService(last);
+    if (findService(first) === undefined && (service !== undefined || prunedNames.includes(last))) {
+      throw new CliError(
+        `failed to move the protected route ${url}: ${first} would get its requests with fewer restrictions. ` +
+          `Give ${getKey(successor)} a protected route for exactly this host and path until ${first} is removed`,
+      );
+    }
     if (service === undefined) continue;
-    services = { ...services, [getKey(from)]: { ...service, depends_on: { [getKey(to)]: {}, ...service.depends_on } } };
+    const dependencies = { [getKey(first)]: {}, ...service.depends_on };
+    services = { ...services, [getKey(last)]: { ...service, depends_on: dependencies } };
     const order = getStartOrder(services).flat();
     if (order.length < Object.keys(services).length) {
       throw new CliError(
-        `failed to move the protected route ${url} from ${from} to ${to}: the route would be public in between, because ${to} must be deployed after ${from}. ` +
-          `Move one route at a time, and remove depends_on from ${getKey(to)} for this deploy`,
+        `failed to move the protected route ${url} from ${last} to ${successor}: the route would have fewer restrictions in between, because ${first} must be deployed after ${last}. ` +
+          `Move one route at a time, and remove depends_on from ${getKey(first)} for this deploy`,
       );
     }
     // A detached deploy follows the order of the keys.

@@ -75,8 +75,19 @@ test.each([
   ["a shorter prefix", site, closedAdmin],
   ["a wildcard", "host=*.test port=80", closedAdmin],
   ["a protected prefix", `${site} allow=::1`, office],
+  ["a prefix with a wider allow list", `${site} allow=::/0`, closedAdmin],
   ["the same path", `${site} ${admin} admin.port=80 admin.allow=::1`, office],
 ])("leaves a new protected path closed or protected if another service has %s", (_, other, expected) => {
   const failed = toLabels(`${office} ${admin} admin.port=81 admin.allow=::1`);
   expect(keepAccessRestrictions(toLabels(office), failed, [toLabels(other)]).labels).toEqual(toLabels(expected));
+});
+
+test.each([
+  ["auth=secret:admins", "auth=secret:staff"],
+  ["forward-auth=sso/admins", "forward-auth=sso/staff"],
+])("keeps a new path with %s if another service's prefix has %s", (own, other) => {
+  const failed = toLabels(`${office} ${admin} admin.port=81 admin.${own}`);
+  expect(keepAccessRestrictions(toLabels(office), failed, [toLabels(`${site} ${other}`)]).labels).toEqual(
+    toLabels(`${office} ${admin} admin.port=80 admin.${own} admin.maintenance=true`),
+  );
 });

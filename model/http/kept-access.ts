@@ -1,4 +1,3 @@
-import { isInRange, parseIpRange } from "../../base/ip/range.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getAutomaticRollback } from "../compat/services.ts";
 import type { Service } from "../service/service.ts";
@@ -9,7 +8,9 @@ import {
   hasUrl,
   isLessRestricted,
   type LabeledRoute,
+  listAccessLabels,
   listLabeledRoutes,
+  listMissingRestrictions,
 } from "./serving-route.ts";
 
 /*
@@ -102,25 +103,6 @@ export function describeKeptAccess(keptLabels: readonly string[]): string {
   return `the automatic rollback kept the access restrictions of the failed update: ${keptLabels.join(", ")}`;
 }
 
-function listAccessLabels(labels: Labels, name: string): readonly (readonly [(typeof accessKeys)[number], string])[] {
-  return accessKeys.flatMap((key) => {
-    const value = labels[getRouteLabel(name, key)];
-    return value === undefined ? [] : [[key, value] as const];
-  });
-}
-
-/** Returns the restrictions of `source` that the named route lacks. */
-function listMissingRestrictions(
-  labels: Labels,
-  name: string,
-  source: LabeledRoute,
-): ReturnType<typeof listAccessLabels> {
-  return listAccessLabels(source.labels, source.route.name).filter(([key, value]) => {
-    const own = labels[getRouteLabel(name, key)];
-    return own !== value && !(key === "allow" && own !== undefined && isNarrower(own, source.route.allow ?? []));
-  });
-}
-
 function isRestricted(labels: Labels, name: string, source: LabeledRoute): boolean {
   return listMissingRestrictions(labels, name, source).length === 0;
 }
@@ -133,17 +115,6 @@ function restrict(labels: Record<string, string>, name: string, source: LabeledR
     if (key === "forward-auth" && headers !== undefined)
       labels[getRouteLabel(name, "forward-auth-headers")] ??= headers;
   }
-}
-
-/** Whether every block of the allow list is within one of the `others`. */
-function isNarrower(allowList: string, others: readonly string[]): boolean {
-  const ranges = others.flatMap((block) => parseIpRange(block) ?? []);
-  return allowList.split(",").every((block) => {
-    const own = parseIpRange(block.trim());
-    return (
-      own !== undefined && ranges.some((range) => range.prefix <= own.prefix && isInRange(`${own.address}`, range))
-    );
-  });
 }
 
 /** Adds a route that serves these URLs with the port and options of `original`. Returns the name of the new route. */

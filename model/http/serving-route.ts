@@ -1,3 +1,4 @@
+import { isInRange, parseIpRange } from "../../base/ip/range.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getCoveringWildcard } from "./claims.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes } from "./route.ts";
@@ -33,13 +34,43 @@ export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
   return route.hosts.includes(host) && route.path.toLowerCase() === path.toLowerCase();
 }
 
-/** Returns the keys that restrict access to the route. */
-export function listAccessKeys({ labels, route }: LabeledRoute): readonly string[] {
-  return accessKeys.filter((key) => labels[getRouteLabel(route.name, key)] !== undefined);
+export function listAccessLabels(
+  labels: Labels,
+  name: string,
+): readonly (readonly [(typeof accessKeys)[number], string])[] {
+  return accessKeys.flatMap((key) => {
+    const value = labels[getRouteLabel(name, key)];
+    return value === undefined ? [] : [[key, value] as const];
+  });
 }
 
-/** Whether `other` lacks a kind of restriction that `route` has. */
+/** Returns the restrictions of `source` that the named route lacks. */
+export function listMissingRestrictions(
+  labels: Labels,
+  name: string,
+  source: LabeledRoute,
+): ReturnType<typeof listAccessLabels> {
+  return listAccessLabels(source.labels, source.route.name).filter(([key, value]) => {
+    const own = labels[getRouteLabel(name, key)];
+    return own !== value && !(key === "allow" && own !== undefined && isNarrower(own, source.route.allow ?? []));
+  });
+}
+
+/**
+ * Whether `other` may admit a client that `route` rejects. A wider `allow` list does, and so may other users or another
+ * authentication endpoint.
+ */
 export function isLessRestricted(other: LabeledRoute, route: LabeledRoute): boolean {
-  const otherKeys = listAccessKeys(other);
-  return listAccessKeys(route).some((key) => !otherKeys.includes(key));
+  return listMissingRestrictions(other.labels, other.route.name, route).length > 0;
+}
+
+/** Whether every block of the allow list is within one of the `others`. */
+function isNarrower(allowList: string, others: readonly string[]): boolean {
+  const ranges = others.flatMap((block) => parseIpRange(block) ?? []);
+  return allowList.split(",").every((block) => {
+    const own = parseIpRange(block.trim());
+    return (
+      own !== undefined && ranges.some((range) => range.prefix <= own.prefix && isInRange(`${own.address}`, range))
+    );
+  });
 }

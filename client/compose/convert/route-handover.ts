@@ -1,9 +1,9 @@
 import {
   findLabeledRoute,
   findServingRoute,
-  hasUrl,
   isLessRestricted,
-  listAccessKeys,
+  type LabeledRoute,
+  listAccessLabels,
   listLabeledRoutes,
 } from "../../../model/http/serving-route.ts";
 import type { Compose } from "../schema/compose-file.ts";
@@ -14,40 +14,60 @@ interface NamedLabels {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
-/** A protected URL that a deploy moves to another service. */
+type NamedRoute = LabeledRoute & { readonly name: string };
+
+/** Two services that must change in this order, because a less restricted route would otherwise get a protected URL. */
 export interface Handover {
   readonly url: string;
-  readonly from: string;
-  readonly to: string;
+  readonly first: string;
+  readonly last: string;
+  /** The service that has the URL after the deploy. */
+  readonly successor: string;
 }
 
-/**
- * Returns the handovers during which the URL must always have its own route. Its requests would otherwise match a
- * shorter prefix or a wildcard that does not restrict them.
- */
+/** Returns the order in which a deploy keeps every URL protected that is protected both before and after it. */
 export function listHandovers(stack: string, compose: Compose, existing: readonly NamedLabels[]): readonly Handover[] {
-  const listRoutes = ({ Name: name, Labels }: NamedLabels) =>
+  const listRoutes = ({ Name: name, Labels }: NamedLabels): readonly NamedRoute[] =>
     listLabeledRoutes(Labels).map((route) => ({ ...route, name }));
   const before = existing.flatMap(listRoutes);
-  const protectedRoutes = before.filter((route) => listAccessKeys(route).length > 0);
-  if (protectedRoutes.length === 0) return [];
+  if (before.every(({ labels, route }) => listAccessLabels(labels, route.name).length === 0)) return [];
   const after = Object.keys(compose.services ?? {}).flatMap((key) =>
     listRoutes(toServiceSpec(stack, key, compose, { secrets: [], configs: [] })),
   );
-  return protectedRoutes.flatMap((source) =>
-    source.route.hosts.flatMap((host) => {
-      const { path } = source.route;
-      const successor = findLabeledRoute(after, host, path);
-      if (successor === undefined || successor.name === source.name || listAccessKeys(successor).length === 0)
-        return [];
-      const hasWeakerFallback = [...before, ...after].some(
-        (other) =>
-          other !== successor &&
-          !hasUrl(other.route, host, path) &&
-          findServingRoute([other.route], host, path) !== undefined &&
-          isLessRestricted(other, source),
-      );
-      return hasWeakerFallback ? [{ url: host + path, from: source.name, to: successor.name }] : [];
-    }),
+  // The URLs of the new routes count too, because such a route can take a part of a protected prefix or wildcard.
+  const urls = new Map(
+    [...before, ...after].flatMap(({ route: { hosts, path } }) => hosts.map((host) => [host + path, { host, path }])),
   );
+  return [...urls.values()].flatMap(({ host, path }) => listUrlHandovers(host, path, before, after));
+}
+
+function listUrlHandovers(
+  host: string,
+  path: string,
+  allBefore: readonly NamedRoute[],
+  allAfter: readonly NamedRoute[],
+): readonly Handover[] {
+  const isMatch = ({ route }: NamedRoute): boolean => findServingRoute([route], host, path) !== undefined;
+  // Of two routes with the same URL, either can win, depending on the age of their services.
+  const canWin = (route: NamedRoute, other: NamedRoute): boolean =>
+    findLabeledRoute([route, other], host, path) === route;
+  const [before, after] = [allBefore.filter(isMatch), allAfter.filter(isMatch)];
+  const successor = findLabeledRoute(after, host, path);
+  if (successor === undefined) return [];
+  return before
+    .filter((source) => before.every((other) => canWin(source, other)))
+    .filter((source) => source.name !== successor.name || !canWin(successor, source) || !canWin(source, successor))
+    .flatMap((source) => {
+      const isWeak = (other: NamedRoute): boolean =>
+        isLessRestricted(other, source) && isLessRestricted(other, successor);
+      const [weakBefore, weakAfter] = [before.filter(isWeak), after.filter(isWeak)];
+      if (weakBefore.length + weakAfter.length === 0) return [];
+      return [
+        { first: successor.name, last: source.name },
+        ...weakAfter.filter((weak) => canWin(weak, source)).map(({ name }) => ({ first: successor.name, last: name })),
+        ...weakBefore.filter((weak) => canWin(weak, successor)).map(({ name }) => ({ first: name, last: source.name })),
+      ];
+    })
+    .filter(({ first, last }) => first !== last)
+    .map((order) => ({ ...order, url: host + path, successor: successor.name }));
 }
