@@ -5,6 +5,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { describeKeptAccess, keepAccessRestrictions, listExposedRoutes } from "../../model/http/kept-access.ts";
+import { omitClaims } from "../../model/http/omit-claims.ts";
 import { parseRoutes } from "../../model/http/route.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
@@ -18,7 +19,7 @@ import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
-import { findBlockingConflict, listHostSharers } from "../store/routes.ts";
+import { findBlockingConflict, listHostSharers, listMovedClaims } from "../store/routes.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -223,13 +224,19 @@ function rollBack(
 ): void {
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
+  // The other service keeps such a route. A conflict would otherwise block the rollback, and leave this service down.
+  const movedClaims = listMovedClaims(draft, previousSpec, service);
   const { labels, keptLabels } = keepAccessRestrictions(
-    previousSpec.Labels,
+    omitClaims(previousSpec.Labels, movedClaims),
     service.spec.Labels,
     listHostSharers(draft, service),
   );
+  const notices = [
+    ...(keptLabels.length === 0 ? [] : [describeKeptAccess(keptLabels)]),
+    ...movedClaims.map(({ host, path }) => `${host}${path} stays with the service that took it over`),
+  ];
   const target = keepCurrentReplicas(
-    keptLabels.length === 0 ? previousSpec : { ...previousSpec, Labels: labels },
+    notices.length === 0 ? previousSpec : { ...previousSpec, Labels: labels },
     service,
   );
   const failedService = { ...service, updateStatus: paused };
@@ -258,7 +265,7 @@ function rollBack(
     updateStatus: {
       state: "rollback_started",
       startedAt: now,
-      message: keptLabels.length === 0 ? message : `${message}; ${describeKeptAccess(keptLabels)}`,
+      message: [message, ...notices].join("; "),
       ...(isHeld(service) && { failedHold: service.updateStatus.hold }),
     },
   };

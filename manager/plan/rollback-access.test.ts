@@ -13,7 +13,12 @@ const restrictions = {
 };
 const notice = `kept the access restrictions of the failed update: ${Object.keys(restrictions).join(", ")}`;
 
-function failUpdate(createOptions: string, updateOptions: string, routes = route("a.test", "tls=off")) {
+function failUpdate(
+  createOptions: string,
+  updateOptions: string,
+  routes = route("a.test", "tls=off"),
+  ...during: string[]
+) {
   const scenario = new RouteScenario();
   const { world } = scenario;
   const getService = () => assertPresent(world.state.serviceByName("web"), "web");
@@ -22,6 +27,7 @@ function failUpdate(createOptions: string, updateOptions: string, routes = route
   scenario.runAll(`create web onfail=rollback ${routes} ${createOptions}`.trim(), "work");
   const { spec: original } = getService();
   scenario.run(`update web image=web:2 ${updateOptions}`);
+  for (const command of during) scenario.run(command);
   const task = [...world.state.tasks()].findLast(({ spec }) => spec.ContainerSpec.Image === "web:2");
   const { id: taskId, nodeId = asId<"node">("m1") } = assertPresent(task, "a task of the update");
   world.observe({
@@ -87,4 +93,29 @@ test("pauses the update if the previous version has no route port with which to 
     state: "paused",
     message: expect.stringContaining("failed to roll back: another service would serve sso.test/admin without"),
   });
+});
+
+test.each([
+  ["a path", "skein.http.admin.host=a.test", "host=a.test path=/admin", ["http://a.test"]],
+  [
+    "one of a route's hosts",
+    "skein.http.admin.host=a.test,b.test",
+    "host=b.test path=/admin",
+    ["http://a.test", "http://a.test/admin"],
+  ],
+])("rolls back without %s that the failed update gave to another service", (_, hosts, taken, urls) => {
+  const { scenario, original, getService } = failUpdate(
+    `label=com.docker.stack.namespace:shop ${adminRoute} ${hosts}`,
+    "skein.http.admin.host=c.test",
+    undefined,
+    `create office label=com.docker.stack.namespace:shop ${`${taken} port=80 tls=off`.replaceAll(/\S+/g, "skein.http.$&")}`,
+  );
+  expect(getService().updateStatus).toMatchObject({
+    state: "rollback_completed",
+    message: expect.stringContaining(".test/admin stays with the service that took it over"),
+  });
+  expect(getService().spec.TaskTemplate).toEqual(original.TaskTemplate);
+  const routes = summarizeRoutes(scenario.world.state, [getService()], scenario.world.now);
+  expect(routes.flatMap(({ URLs }) => URLs)).toEqual(urls);
+  expect(routes.map(({ Status }) => Status)).toEqual(urls.map(() => "ready"));
 });

@@ -58,6 +58,21 @@ export function findBlockingConflict(
   return listClaimConflicts(view, claims, own)[0];
 }
 
+/** Returns the hosts and paths of a previous spec that the service has given up to other services of its stack. */
+export function listMovedClaims(view: IndexedView, previous: ServiceSpec, own: Service): readonly HostClaim[] {
+  // Services without a stack are deployed separately, so their conflicts need a decision by the user.
+  if (previous.Labels[stackLabel] === undefined) return [];
+  const hasClaim = (service: Service, { host, path }: HostClaim): boolean =>
+    listHostClaims(getRoutes(service)).some((claim) => claim.host === host && claim.path === path);
+  return listNewClaims(previous, own).filter(
+    (claim) =>
+      !hasClaim(own, claim) &&
+      view
+        .find("service", "host", claim.host)
+        .some((other) => getStack(other.spec) === getStack(previous) && hasClaim(other, claim)),
+  );
+}
+
 function listClaimConflicts(
   view: IndexedView,
   claims: readonly HostClaim[],
