@@ -95,12 +95,14 @@ done
 # The kernel is shared, so its boot ID would not change with a reboot of this system.
 cat /proc/sys/kernel/random/uuid >"$root/boot_id"
 mount --bind "$root/boot_id" proc/sys/kernel/random/boot_id
-mkdir dev/pts dev/shm
+mkdir dev/net dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=0666,mode=620 devpts dev/pts
 mount -t tmpfs -o mode=1777 tmpfs dev/shm
 ln -s pts/ptmx dev/ptmx
 ln -s /proc/self/fd dev/fd
-for device in null zero full random urandom tty; do
+# wireguard-go needs the TUN device.
+for device in null zero full random urandom tty net/tun; do
+  [ -e /dev/$device ] || continue
   : >dev/$device
   mount --bind /dev/$device dev/$device
 done

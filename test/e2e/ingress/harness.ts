@@ -5,6 +5,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import { docker, eventually, lab, nodeNames, skein, splitLines } from "../harness/cluster.ts";
 import type { HttpsLoadOptions, HttpsResult } from "./https-load.ts";
 import { findProxyProcesses, startOnClient } from "./processes.ts";
+import { preparePebble, serverScript } from "./servers.ts";
 
 /*
  * Test helpers for HTTPS routes: Pebble as the ACME CA, a web service and HTTPS clients. Everything except the service
@@ -21,40 +22,15 @@ export interface Pebble {
 /** Starts Pebble, and a DNS server that resolves every name to `target`. Configures the cluster to use both servers. */
 export async function startPebble(target: string, validitySeconds = 86_400): Promise<Pebble> {
   const { address, stateDirectory } = lab.host("client");
-  const [certificate, privateKey, config] = ["pebble.crt", "pebble.key", "pebble.json"].map(
-    (name) => `${stateDirectory}/${name}`,
-  ) as [string, string, string];
-  const request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble".split(" ");
-  await run([...request, "-addext", `subjectAltName=IP:${address}`, "-out", certificate, "-keyout", privateKey]);
-  const listen = { listenAddress: ":14000", managementListenAddress: ":15000", httpPort: 80, tlsPort: 443 };
-  const pebble = { ...listen, certificate, privateKey, certificateValidityPeriod: validitySeconds };
-  writeFileSync(config, JSON.stringify({ pebble }));
-  const servers = startOnClient([
-    "sh",
-    "-c",
-    `pebble-challtestsrv -http01 '' -https01 '' -tlsalpn01 '' -defaultIPv6 '' -defaultIPv4 ${lab.host(target).address} >/dev/null & dns=$!
-     PEBBLE_VA_NOSLEEP=1 pebble -config ${config} -dnsserver 127.0.0.1:8053 & ca=$!
-     read -r _; kill $dns $ca; wait`,
-  ]);
+  const pebble = await preparePebble(stateDirectory, address, lab.host(target).address, validitySeconds);
+  const servers = startOnClient(["sh", pebble.script]);
   const ca = await eventually("Pebble's root certificate", async () => {
-    const url = `https://${address}:15000/roots/0`;
-    const { code, stdout } = await lab.exec("client", ["curl", "--silent", "--fail", "--cacert", certificate, url]);
+    const { code, stdout } = await lab.exec("client", pebble.fetchRootCommand);
     return code === 0 && stdout;
   });
-  const directory = ["--acme-directory", `https://${address}:14000/dir`, "--acme-ca", certificate];
-  await skein("m1", "ingress", "update", ...directory, "--dns-resolver", `${address}:8053`);
+  await skein("m1", "ingress", "update", ...pebble.ingressFlags);
   return { ca, countOrders: () => servers.getOutput().split("Added order").length - 1, stop: servers.stop };
 }
-
-/**
- * A web server that delays each response by the number of seconds in the query string. On SIGTERM, the server aborts
- * all requests in progress.
- */
-export const serverScript = `mkdir -p /www/cgi-bin && cd /www
-printf '%s\\n' '#!/bin/sh' 'sleep $QUERY_STRING' 'printf "Content-Type: text/plain\\r\\n\\r\\n%s %s %s\\n" $VERSION $NODE $HTTP_X_FORWARDED_FOR' >cgi-bin/wait
-chmod +x cgi-bin/wait
-trap exit TERM
-httpd -f -p 3000 & wait`;
 
 /** Creates the service `name` with a route for NAME.test. Its responses are "VERSION NODE CLIENT_ADDRESS". */
 export async function createSite(name: string, ...flags: readonly string[]): Promise<void> {

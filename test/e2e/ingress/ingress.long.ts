@@ -21,13 +21,13 @@ import {
   createSite,
   expectNoFailedRequest,
   type LoadOptions,
-  serverScript,
   startPebble,
   updateSite,
   waitForNoProxy,
   waitForSite,
 } from "./harness.ts";
 import { findProxyProcesses } from "./processes.ts";
+import { serverScript } from "./servers.ts";
 
 /*
  * Tests the ingress on five nodes under steady load and injected faults. The site shop.test has one task on each node.

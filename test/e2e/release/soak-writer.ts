@@ -1,0 +1,32 @@
+import { repeat } from "../../../base/io/wait.ts";
+
+/** Makes numbered writes in the background, and records those that were acknowledged. */
+export class Writer {
+  readonly acknowledged: string[] = [];
+  readonly #stopped = new AbortController();
+  readonly #finished: Promise<void>;
+
+  /** `write` returns true if the write was acknowledged. */
+  constructor(write: (id: string, attempt: number) => Promise<boolean>, intervalMs: number) {
+    let attempt = 0;
+    const writeNext = async (): Promise<void> => {
+      attempt += 1;
+      const id = `write-${attempt}`;
+      // A write through a host that is powered off throws.
+      if (await write(id, attempt).catch(() => false)) this.acknowledged.push(id);
+    };
+    this.#finished = repeat(writeNext, intervalMs, this.#stopped.signal);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    await this.#finished;
+  }
+
+  /** Returns the writes that were acknowledged before the call, and that the lines from `read` lack. */
+  async findLost(read: () => Promise<string>): Promise<readonly string[]> {
+    const expected = [...this.acknowledged];
+    const stored = new Set((await read()).split("\n"));
+    return expected.filter((id) => !stored.has(id));
+  }
+}
