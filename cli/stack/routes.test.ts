@@ -311,28 +311,28 @@ test.each([
   ["is detached", deploy],
 ])("moves a protected path before it removes the previous route when the deploy %s", async (_, deployFile) => {
   await deploy(combinedStack);
-  const { exitCode, stdout } = await deployFile(createSplitStack("office"));
-  expect([exitCode, listSteps(stdout)]).toEqual([0, ["Creating service shop_office", "Updating service shop_web"]]);
+  const { exitCode, stdout } = await deployFile(createSplitStack("intranet"));
+  expect([exitCode, listSteps(stdout)]).toEqual([0, ["Creating service shop_intranet", "Updating service shop_web"]]);
 });
 
 test.each([[[]], [["--dry-run"]]])("refuses with %j to move a protected path against depends_on", async (flags) => {
   await deploy(combinedStack);
-  const { exitCode, stderr } = await deploy(createSplitStack("office", "depends_on: [web], "), ...flags);
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("a.test/admin from shop_web to shop_office")]);
+  const { exitCode, stderr } = await deploy(createSplitStack("intranet", "depends_on: [web], "), ...flags);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("a.test/admin from shop_web to shop_intranet")]);
   expect(getLabels()?.["skein.http.admin.allow"]).toBe("10.0.0.0/8");
 });
 
 test("keeps the protected path of a pruned service until its successor exists", async () => {
   const ports = 'ports: ["81:80"], ';
-  await deploy(createSplitStack("office", ports));
+  await deploy(createSplitStack("intranet", ports));
   const broken = createSplitStack("back", ports).replace("allow:", "forward-auth: missing/, allow:");
   expect((await deploy(broken, "--prune")).exitCode).toBe(1);
-  expect(cluster.world.state.serviceByName("shop_office")?.spec.Labels["skein.http.allow"]).toBe("10.0.0.0/8");
-  await deploy(createSplitStack("office", ports));
+  expect(cluster.world.state.serviceByName("shop_intranet")?.spec.Labels["skein.http.allow"]).toBe("10.0.0.0/8");
+  await deploy(createSplitStack("intranet", ports));
   const { exitCode, stdout } = await deploy(createSplitStack("back", ports), "--prune");
   expect([exitCode, listSteps(stdout)?.filter((step) => !step.endsWith("web"))]).toEqual([
     0,
-    ["Stopping service shop_office", "Creating service shop_back", "Removing service shop_office"],
+    ["Stopping service shop_intranet", "Creating service shop_back", "Removing service shop_intranet"],
   ]);
 });
 
@@ -343,26 +343,26 @@ test.each([
   [
     "the remaining route has a wider allow list",
     [createService("web", `${staffRoute}, admin: { ${adminRoute} }`)],
-    [createService("web", staffRoute), createService("office", adminRoute)],
-    ["Creating service shop_office", "Updating service shop_web"],
+    [createService("web", staffRoute), createService("intranet", adminRoute)],
+    ["Creating service shop_intranet", "Updating service shop_web"],
   ],
   [
     "the rest of a protected host becomes public",
     [createService("web", privateRoute)],
-    [createService("web", publicRoute), createService("office", adminRoute)],
-    ["Creating service shop_office", "Updating service shop_web"],
+    [createService("web", publicRoute), createService("intranet", adminRoute)],
+    ["Creating service shop_intranet", "Updating service shop_web"],
   ],
   [
     "a new public route takes the rest of a protected host",
-    [createService("office", privateRoute)],
-    [createService("web", publicRoute), createService("office", adminRoute)],
-    ["Updating service shop_office", "Creating service shop_web"],
+    [createService("intranet", privateRoute)],
+    [createService("web", publicRoute), createService("intranet", adminRoute)],
+    ["Updating service shop_intranet", "Creating service shop_web"],
   ],
   [
     "its service takes over the host from a public route",
-    [createService("web", publicRoute), createService("office", adminRoute)],
-    [createService("office", privateRoute), createService("web", `${publicRoute}, path: /news`)],
-    ["Updating service shop_web", "Updating service shop_office"],
+    [createService("web", publicRoute), createService("intranet", adminRoute)],
+    [createService("intranet", privateRoute), createService("web", `${publicRoute}, path: /blog`)],
+    ["Updating service shop_web", "Updating service shop_intranet"],
   ],
 ])("keeps a path protected during a deploy when %s", async (_, before, after, steps) => {
   await deploy(createStack(...before));
@@ -371,14 +371,14 @@ test.each([
 });
 
 test.each([
-  ["office", []],
-  ["office", ["--prune"]],
-  ["office", ["--prune", "--dry-run"]],
+  ["intranet", []],
+  ["intranet", ["--prune"]],
+  ["intranet", ["--prune", "--dry-run"]],
   ["back", ["--prune"]],
 ])(
   "refuses to leave a protected path to an orphan's public route when %s takes the host with %j",
   async (name, flags) => {
-    await deploy(createSplitStack("office"));
+    await deploy(createSplitStack("intranet"));
     const { exitCode, stdout, stderr } = await deploy(createStack(createService(name, privateRoute)), ...flags);
     expect([exitCode, listSteps(stdout), stderr]).toEqual([1, null, expect.stringContaining("shop_web would get its")]);
     // The error's advice leads to the same file.

@@ -7,7 +7,7 @@ import { getRequestedService, isExcludedFromTraffic } from "../../model/release/
 import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
-import { getRoutes } from "../store/routes.ts";
+import { getRoutes, listClaimOwners } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { getIngressPorts, isBackend } from "./shared-items.ts";
 
@@ -76,12 +76,7 @@ function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly
 function mayHaveSuccessor(view: IndexedView, removed: Service): boolean {
   const { spec } = getRequestedService(removed);
   const claims = listHostClaims(getServiceSettings(spec).routes);
-  const isTakenOver = claims.some(({ host, path }) =>
-    view
-      .find("service", "host", host)
-      .some((other) => listHostClaims(getRoutes(other)).some((claim) => claim.host === host && claim.path === path)),
-  );
-  if (isTakenOver) return true;
+  if (claims.some((claim) => listClaimOwners(view, claim).length > 0)) return true;
   const hasData =
     spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true) ===
     true;

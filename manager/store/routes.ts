@@ -62,15 +62,19 @@ export function findBlockingConflict(
 export function listMovedClaims(view: IndexedView, previous: ServiceSpec, own: Service): readonly HostClaim[] {
   // Services without a stack are deployed separately, so their conflicts need a decision by the user.
   if (previous.Labels[stackLabel] === undefined) return [];
-  const hasClaim = (service: Service, { host, path }: HostClaim): boolean =>
-    listHostClaims(getRoutes(service)).some((claim) => claim.host === host && claim.path === path);
-  return listNewClaims(previous, own).filter(
-    (claim) =>
-      !hasClaim(own, claim) &&
-      view
-        .find("service", "host", claim.host)
-        .some((other) => getStack(other.spec) === getStack(previous) && hasClaim(other, claim)),
-  );
+  return listNewClaims(previous, own).filter((claim) => {
+    const owners = listClaimOwners(view, claim);
+    return !hasClaim(own, claim) && owners.some((other) => getStack(other.spec) === getStack(previous));
+  });
+}
+
+/** Returns the services that have a route with exactly this host and path. */
+export function listClaimOwners(view: IndexedView, claim: HostClaim): readonly Service[] {
+  return view.find("service", "host", claim.host).filter((service) => hasClaim(service, claim));
+}
+
+function hasClaim(service: Service, { host, path }: HostClaim): boolean {
+  return listHostClaims(getRoutes(service)).some((claim) => claim.host === host && claim.path === path);
 }
 
 function listClaimConflicts(
