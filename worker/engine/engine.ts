@@ -47,6 +47,8 @@ export interface Engine {
    * keeps waiting until that signal aborts or the engine stops responding to pings.
    */
   create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string>;
+  /** Fills the caches that `create` needs for this spec. The image must be present. */
+  prepareCreate?(spec: ContainerPlan["spec"]): Promise<void>;
   /** Applies the container's SELinux label to the given files, which are mounted in the container. */
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, attachment: EngineAttachment): Promise<void>;

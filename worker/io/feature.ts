@@ -103,6 +103,7 @@ export interface FeatureHost {
   listTasks(): Iterable<TaskRecord>;
   /** Returns the ID of the task's container if it is running. */
   findContainer(task: TaskId): string | undefined;
+  /** Pulls the image of a task that may move to this node, and prepares the node for its start. */
   pullImage(task: TaskItem, signal: AbortSignal): Promise<void>;
   /** Pulls the task's image, writes its secrets and configs, and returns the settings for creating its container. */
   prepareContainer(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan>;

@@ -557,7 +557,7 @@ class WorkerImpl implements Worker {
       waitFor: (condition, signal) => this.#waitUntil(condition, signal),
       listTasks: () => this.#executor.records.values(),
       findContainer: (task) => this.#findRunningContainer(task)?.id,
-      pullImage: (task, signal) => this.#actions.images.ensure(task, signal),
+      pullImage: (task, signal) => this.#actions.preload(task, signal),
       prepareContainer: (task, signal) => this.#actions.preparePlan(task, signal),
       removeTaskFiles: (task) => this.#actions.taskFiles.remove(task),
       isRestoringVolume: (volume) => this.#isRestoringVolume(volume),

@@ -131,6 +131,10 @@ export class DockerEngine implements Engine {
     throw new EngineError("refused", discardedLimit);
   }
 
+  async prepareCreate(spec: ContainerPlan["spec"]): Promise<void> {
+    await this.#logRotation.findDefaults(spec, await this.info());
+  }
+
   async relabel(containerId: string, paths: readonly string[]): Promise<void> {
     const response = (await this.#http.call({ path: `/containers/${containerId}/json` })) as InspectResponse;
     await relabel(paths, response.MountLabel ?? "");

@@ -12,7 +12,7 @@ function createRotation(defaults: object | Error) {
   const rotation = new LogRotation({ call });
   const apply = async (info: object, LogDriver?: object) =>
     (await rotation.apply({ spec: { ContainerSpec: { Image: "app" }, LogDriver } }, info)).spec.LogDriver;
-  return { apply, probes };
+  return { apply, probes, rotation };
 }
 
 const jsonFile = { logDriver: "json-file" };
@@ -24,6 +24,14 @@ test("adds rotation to json-file, and probes once for each start of the engine",
   expect(probes).toHaveLength(1);
   expect(await apply({ logDriver: "journald" }, { Name: "json-file" })).toEqual(rotated);
   expect(probes).toHaveLength(2);
+});
+
+test("does not probe for a container if the defaults were loaded in advance", async () => {
+  const { apply, probes, rotation } = createRotation({});
+  await rotation.findDefaults({ ContainerSpec: { Image: "app" } }, jsonFile);
+  expect(probes).toHaveLength(1);
+  expect(await apply(jsonFile)).toEqual(rotated);
+  expect(probes).toHaveLength(1);
 });
 
 test("keeps the settings of the service and of the engine", async () => {

@@ -25,12 +25,17 @@ export class LogRotation {
   }
 
   async apply(plan: ContainerPlan, info: EngineInfo): Promise<ContainerPlan> {
-    const { Name, Options = {} } = plan.spec.LogDriver ?? {};
-    if ((Name || info.logDriver) !== unboundedDriver || "max-size" in Options) return plan;
-    const defaults = this.#defaults.get(info) ?? (await this.#loadDefaults(info, plan.spec.ContainerSpec.Image));
-    if ("max-size" in defaults) return plan;
-    const LogDriver = { Name: unboundedDriver, Options: { ...defaultRotation, ...defaults, ...Options } };
-    return { ...plan, spec: { ...plan.spec, LogDriver } };
+    const defaults = await this.findDefaults(plan.spec, info);
+    if (defaults === undefined || "max-size" in defaults) return plan;
+    const Options = { ...defaultRotation, ...defaults, ...plan.spec.LogDriver?.Options };
+    return { ...plan, spec: { ...plan.spec, LogDriver: { Name: unboundedDriver, Options } } };
+  }
+
+  /** Returns the engine's default options, or undefined if the spec's log needs no rotation. */
+  async findDefaults(spec: ContainerPlan["spec"], info: EngineInfo): Promise<Labels | undefined> {
+    const { Name, Options = {} } = spec.LogDriver ?? {};
+    if ((Name || info.logDriver) !== unboundedDriver || "max-size" in Options) return undefined;
+    return this.#defaults.get(info) ?? (await this.#loadDefaults(info, spec.ContainerSpec.Image));
   }
 
   /** Probes run one at a time, because they share a container name. */

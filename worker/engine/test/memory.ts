@@ -90,6 +90,7 @@ export class MemoryEngine implements Engine {
   });
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
+  prepareCreate?: NonNullable<Engine["prepareCreate"]>;
   readonly #containers = new Map<string, FakeContainer>();
   readonly #byName = new Map<string, FakeContainer>();
   readonly #networks = new Map<string, EngineNetwork & { readonly ownerLabel: string }>();

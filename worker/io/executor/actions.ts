@@ -76,6 +76,18 @@ export class ContainerActions {
   }
 
   /**
+   * Pulls the image of a task that may move to this node, and fills the caches that a node's first container needs.
+   * That work then does not add to the task's downtime.
+   */
+  async preload(task: TaskItem, signal: AbortSignal): Promise<void> {
+    const { engine, describe } = this.#options;
+    await this.images.ensure(task, signal);
+    const ContainerSpec = { ...task.spec.ContainerSpec, Image: this.images.getEngineName(task) };
+    // Failures are ignored, because `create` repeats each of these calls.
+    await Promise.allSettled([describe(), engine.prepareCreate?.({ ...task.spec, ContainerSpec })]);
+  }
+
+  /**
    * Creates the task's container and connects it to all its networks. Throws VolumeInUseError if the previous task must
    * first release a volume.
    */
