@@ -493,5 +493,14 @@ describe("standby copies", () => {
     await user.openAction("Fail over");
     await submit("later writes will be lost");
     expect(storage.service("shop_db").failover).toMatchObject({ from: "w1", to: "m1", state: "installing" });
+    // A hidden page does not poll, so only the live stream can remove the banners.
+    await page.evaluate(() => Object.defineProperty(document, "hidden", { value: true }));
+    await user.waitForText("reserved");
+    const { standbyId = "", capturedAt = 0 } = storage.service("shop_db").failover ?? {};
+    storage.simulation.node("m1").volumes.set("shop_data", 1);
+    storage.simulation.run({ kind: "endFailover", standbyId, outcome: { capturedAt } });
+    storage.simulation.settle();
+    await page.getByText("The data is on w1").waitFor({ state: "detached" });
+    await page.getByText("the data on w1 is unavailable").waitFor({ state: "detached" });
   });
 });

@@ -36,7 +36,7 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const [{ Name }] = copies;
   const runs = useRuns(service.id);
   const move = useMove(service);
-  const standbys = useStandbys(service, Name);
+  const standbys = useStandbys(service, copies);
   const hasStandby = standbys.some(({ Copy }) => Copy !== undefined);
   const version = getRunsVersion(runs.data);
   const polledStatuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });

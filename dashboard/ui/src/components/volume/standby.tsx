@@ -7,10 +7,16 @@ import type { ServiceFailover, StandbyStatus } from "../../../../../model/api/vo
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { Banner, formatCommand, useIsRecent } from "./shared.tsx";
+import type { Copies } from "./volume-layout.tsx";
+import { getCopyKey } from "./volumes.ts";
 
-export function useStandbys(service: LiveService, volume: string): readonly StandbyStatus[] {
-  const all = useRefreshingFetch<readonly StandbyStatus[]>(`/skein/v1/standbys?service=${service.id}`).data ?? [];
-  return all.filter(({ Volumes }) => Volumes.includes(volume));
+/** Refetches when the volume's copies change, so that the banners never contradict the rest of the page. */
+export function useStandbys(service: LiveService, copies: Copies): readonly StandbyStatus[] {
+  const version = copies.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.Stale}`).join();
+  const { data = [] } = useRefreshingFetch<readonly StandbyStatus[]>(`/skein/v1/standbys?service=${service.id}`, {
+    version,
+  });
+  return data.filter(({ Volumes }) => Volumes.includes(copies[0].Name));
 }
 
 /** Shows the age of each standby copy of the volume, and the reason if a recent failover has failed. */

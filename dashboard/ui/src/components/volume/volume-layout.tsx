@@ -83,7 +83,8 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
         <Card title="Earlier data">
           <p>
             This volume holds the data that <Link href={getVolumePath(restoredVolumeName)}>{restoredVolumeName}</Link>{" "}
-            had before a restore or a failed move. When you no longer need the data, run this command on {Hostname}:
+            had before a restore, a failover or a failed move. It may be the only record of the last writes before that.
+            When you no longer need the data, run this command on {Hostname}:
           </p>
           <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
         </Card>
