@@ -12,6 +12,7 @@ export function describeStandby(status: StandbyStatus): string {
       : `the first copy to ${Target.Hostname} is not complete`;
   const parts = [
     Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
+    ...(Copy?.MissedRestoreAt === undefined ? [] : [`it is from before the restore at ${Copy.MissedRestoreAt}`]),
     ...(IsSourceLost ? [`it cannot be refreshed, because the data on ${Source.Hostname} is unavailable`] : []),
     ...(Copy && !IsSourceLost && IntervalSeconds !== undefined
       ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}`]
@@ -38,7 +39,11 @@ export function describeFailover(status: StandbyStatus): string {
   if (status.Obstacle !== undefined) return `${replica} cannot fail over: ${status.Obstacle}`;
   if (!IsSourceLost) return `${replica} moves from ${Source.Hostname} to ${Target.Hostname}. No data is lost.`;
   const copy = `The standby copy on ${Target.Hostname} is from ${Copy.CapturedAt} (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
-  return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.`;
+  const restore =
+    Copy.MissedRestoreAt === undefined
+      ? ""
+      : ` The copy is from before the restore at ${Copy.MissedRestoreAt}, so the failover undoes that restore.`;
+  return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.${restore}`;
 }
 
 /** Accepts a loss of data only if `status`, which the user has seen, announced that loss. */

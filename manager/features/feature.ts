@@ -39,6 +39,8 @@ export interface Feature {
   readonly explain?: (view: View, service: Service, now: Instant) => Partial<Explanation>;
   /** Problems appear in the dashboard, and are sent as alerts. */
   readonly findServiceProblems?: (view: View, service: Service, now: Instant) => readonly Problem[];
+  /** Returns the slots whose outage `findServiceProblems` reports, so that one failure causes only one alert. */
+  readonly listReportedSlots?: (view: View, service: Service) => readonly number[];
   /** Extends the warning about an automatic rollback, so that one failure causes only one alert. */
   readonly amendRollbackProblem?: (problem: Problem, service: Service) => Problem;
   /** Tables that affect service problems, although their rows have no `serviceId`. */

@@ -1,6 +1,6 @@
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -88,6 +88,14 @@ function formatFailoverHint(serviceName: string, slotFlag: string): string {
 /** A failover needs the service to have the same volumes as its standby copy. */
 export function formatVolumeRollbackHint(serviceName: string): string {
   return `undo the change of the service's volumes with "skein service rollback ${serviceName}"`;
+}
+
+/** Returns the advice for a copy that is in the way. */
+export function formatRemoveCopyHint(copy: Volume): string {
+  const hint = `if its data is not needed, run "docker volume rm ${copy.name}" on that node`;
+  return isPermanentOldCopy(copy)
+    ? `${hint} (this copy may be the only record of the last writes before the switch to ${copy.replacedBy})`
+    : hint;
 }
 
 /** Returns the command that selects another node's copy of the volumes, if exactly one other node has data. */

@@ -27,6 +27,7 @@ import {
   getVolumeNames,
   isDetached,
 } from "./copies.ts";
+import { formatRemoveCopyHint } from "./hints.ts";
 import { VolumeLocator } from "./locator.ts";
 
 /*
@@ -174,7 +175,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
     if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;
     const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !mayHoldLocalData(copy));
     if (!isDisposable && !(isPermanentOldCopy(copy) && renamesOldCopies(view, service, plan.slot, node)))
-      return `${subject} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`;
+      return `${subject} already exists: ${formatRemoveCopyHint(copy)}`;
   }
   return undefined;
 }

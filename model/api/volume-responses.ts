@@ -95,7 +95,15 @@ export interface StandbyStatus {
   /** The node that has the copy, or is receiving the first copy. Absent if no node is suitable. */
   readonly Target?: { readonly NodeID: string; readonly Hostname: string };
   /** Absent if there is no complete copy. The copy contains every write from before `CapturedAt`. */
-  readonly Copy?: { readonly ID: string; readonly CapturedAt: string; readonly AgeSeconds: number };
+  readonly Copy?: {
+    readonly ID: string;
+    readonly CapturedAt: string;
+    readonly AgeSeconds: number;
+    /** The time of a restore or a recovery whose data the copy does not have. */
+    readonly MissedRestoreAt?: string;
+    /** The reason why the task could not start on the copy's node at the last check. `Error` includes it. */
+    readonly TaskError?: string;
+  };
   /** How long the last refresh paused the task. */
   readonly PausedMs?: number;
   /** The time between the last refresh and the next. It exceeds the configured interval after a long pause. */

@@ -22,6 +22,8 @@ export interface Standby {
   readonly capturedAt?: Instant;
   /** Set while the target reports that it has no copy. `capturedAt` stays, because a disk may be mounted again. */
   readonly isMissing?: true;
+  /** The time of a restore or a recovery of the replica. Set until the copy has the restored data. */
+  readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
   /** The start of the last refresh, whether or not it succeeded. */

@@ -81,7 +81,8 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
       );
   }
   let exitCode = Number(usable.length < replicas.length);
-  if (options["dry-run"] === true) return exitCode;
+  // Only a dry run fails because of a task error. The user may have fixed its cause since the last refresh.
+  if (options["dry-run"] === true) return exitCode || Number(usable.some(({ Copy }) => Copy?.TaskError !== undefined));
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);
   if (lost !== undefined && options.yes !== true) {
     if (!terminal.isInteractive || !process.stdin.isTTY)

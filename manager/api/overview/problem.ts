@@ -145,7 +145,8 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
   const { id, spec, runs } = service;
   const name = spec.Name;
   const about = { kind: "service", id, name } as const;
-  if (isHeld(service)) return findTaskProblems(view, getServingService(service), now);
+  const reportedSlots = features.flatMap((feature) => feature.listReportedSlots?.(view, service) ?? []);
+  if (isHeld(service)) return findTaskProblems(view, getServingService(service), now, reportedSlots);
   const pausedUpdate = findPausedUpdateProblem(service);
   if (pausedUpdate !== undefined) return [pausedUpdate];
   const lastRun = runs && findLastRun(runs);
@@ -167,5 +168,5 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
     ];
   }
   if (getMode(spec.Mode).kind.endsWith("job")) return findJobProblems(view, service, [...view.tasksOfService(id)]);
-  return findTaskProblems(view, service, now);
+  return findTaskProblems(view, service, now, reportedSlots);
 }

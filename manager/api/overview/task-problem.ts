@@ -23,15 +23,21 @@ type Finding = Omit<Problem, "id" | "about">;
 
 /**
  * Reports the task problems of a service that should be running. The problem ID does not depend on the cause, so
- * webhooks get only one alert per service even if the cause changes.
+ * webhooks get only one alert per service even if the cause changes. The outage of `reportedSlots` has its own problem.
  */
-export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
+export function findTaskProblems(
+  view: View,
+  service: Service,
+  now: Instant,
+  reportedSlots: readonly number[],
+): readonly Problem[] {
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)].filter(isReplica);
+  const unreported = tasks.filter(({ slot }) => !reportedSlots.includes(slot));
   const finding =
     checkRoutePorts(service, tasks) ??
-    checkMissingTasks(view, service, tasks, now) ??
-    checkPendingSuccessors(view, spec.Name, tasks, now) ??
+    checkMissingTasks(view, service, { tasks, unreported }, now) ??
+    checkPendingSuccessors(view, spec.Name, unreported, now) ??
     checkCrashLoop(view, spec.Name, tasks, now);
   return finding === undefined
     ? []
@@ -74,10 +80,15 @@ function checkRoutePorts(service: Service, tasks: readonly Task[]): Finding | un
   };
 }
 
-function checkMissingTasks(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {
+function checkMissingTasks(
+  view: View,
+  service: Service,
+  { tasks, unreported }: Readonly<Record<"tasks" | "unreported", readonly Task[]>>,
+  now: Instant,
+): Finding | undefined {
   const { running, desired } = countRunning(view, service, tasks);
   if (running >= desired) return undefined;
-  const problemTask = findCause(view, service, tasks, now);
+  const problemTask = findCause(view, service, unreported, now);
   if (problemTask === undefined) return undefined;
   const { task, cause } = problemTask;
   const name = service.spec.Name;

@@ -107,7 +107,11 @@ function noteStandby(
   } else if (standby.retiredAt === undefined) {
     const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
     const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing"]);
-    draft.put("standby", { ...previous, ...omit(event, ["kind"]) });
+    const { restoredAt = 0 } = standby;
+    // A restore in the future means that the clock was set back.
+    const hasRestoredData =
+      event.capturedAt !== undefined && (event.attemptedAt >= restoredAt || restoredAt > context.now);
+    draft.put("standby", { ...omit(previous, hasRestoredData ? ["restoredAt"] : []), ...omit(event, ["kind"]) });
   }
   return done;
 }

@@ -1,7 +1,7 @@
 import type { Feature } from "../feature.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { standbyRoutes } from "./api/routes.ts";
-import { findStandbyProblems } from "./status.ts";
+import { findStandbyProblems, listFailoverSlots } from "./status.ts";
 
 /** Keeps a recent copy of each replica's volumes on another node, and switches to that copy on request. */
 export const standby: Feature = {
@@ -12,5 +12,6 @@ export const standby: Feature = {
     return Standbys.length === 0 ? {} : { Standbys };
   },
   findServiceProblems: findStandbyProblems,
+  listReportedSlots: listFailoverSlots,
   loadMetrics: () => import("./api/metrics.ts"),
 };

@@ -1,13 +1,17 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
+import { describeFailover } from "../../../client/standby.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
-import { findProblems } from "../../api/overview/problem.ts";
+import { findProblems, findServiceProblems } from "../../api/overview/problem.ts";
+import type { LeaderPort } from "../../io/controller/controller.ts";
 import { chooseMoveTarget, getNextAttempt } from "../../plan/drain-moves.ts";
+import { describeSupersededCopy } from "../../plan/place/superseded-copies.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { dayMs, minuteMs, Simulation } from "../backups/control/test/simulation.ts";
 import { describeNewerCopies } from "../backups/restore-plan.ts";
 import { describeStandbys } from "./api/convert.ts";
+import { planStandbyJobs } from "./io/planner.ts";
 import { listStandbyChanges } from "./placement.ts";
 
 /** The service db runs on w1. The nodes m1 and w2 can store its standby copy, unless they are listed as older. */
@@ -55,6 +59,23 @@ test("creates a new standby on a third node after a failover", () => {
   cluster.end(id);
   cluster.plan();
   expect(cluster.active()).toMatchObject({ from: "m1", to: "w2" });
+});
+
+test("neither deletes nor copies files while the task starts after a failover", () => {
+  const cluster = createCluster();
+  const port = { queryClientOf: () => ({}), view: () => cluster.state } as unknown as LeaderPort; // Planning uses only these.
+  const listJobs = (afterMs: number) =>
+    planStandbyJobs(port, { view: cluster.state, now: cluster.leader.now + afterMs, running: new Set() }).jobs.map(
+      ({ key }) => key,
+    );
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.settle();
+  cluster.end(id);
+  cluster.plan();
+  expect([listJobs(0), listJobs(5_000)]).toEqual([[], [id, cluster.active().id]]);
 });
 
 test("does not abandon a source that returns before the failover is committed", () => {
@@ -213,4 +234,71 @@ test.each([
   [["skein.standby=1m"], "no named local volume"],
 ])("rejects the labels %j", (options, message) => {
   expect(() => validateLabelGroups(serviceSpec("db", options))).toThrow(message);
+});
+
+test("makes a refresh due after a restore, and warns until the copy has the restored data", () => {
+  const cluster = createCluster();
+  const describe = () =>
+    describeStandbys(cluster.state, cluster.service, cluster.leader.now).map(describeFailover).join();
+  cluster.backUp();
+  cluster.wait(minuteMs);
+  const earlier = { attemptedAt: cluster.leader.now, capturedAt: cluster.leader.now };
+  cluster.refresh(earlier);
+  cluster.wait(1_000);
+  const runId = cluster.restore("restoreService", "w1");
+  cluster.settle();
+  expect(cluster.getRun(runId)).toMatchObject({ state: "complete" });
+  expect(cluster.active().attemptedAt).toBeUndefined();
+  // Neither a late result of an earlier refresh nor a failed refresh has the restored data.
+  cluster.refresh(earlier);
+  cluster.refresh({ attemptedAt: cluster.leader.now, error: "a container started" });
+  expect(describeStandbys(cluster.state, cluster.service, cluster.leader.now)).toMatchObject([{ IntervalSeconds: 2 }]);
+  cluster.setStatus("w1", "down");
+  expect(describe()).toContain("undoes that restore");
+  expect(JSON.stringify(findProblems(cluster.state, cluster.leader.now))).toContain("undoes that restore");
+  cluster.setStatus("w1", "ready");
+  cluster.refresh({ attemptedAt: cluster.leader.now, capturedAt: cluster.leader.now });
+  cluster.setStatus("w1", "down");
+  expect(describe()).toMatch(/later writes will be lost\.$/);
+});
+
+test("warns that a failover undoes a recovery when the new node fails before its first refresh", () => {
+  const cluster = createCluster();
+  cluster.backUp();
+  cluster.refresh();
+  cluster.setStatus("w1", "down");
+  cluster.restore("recoverService", "w2");
+  cluster.plan();
+  cluster.setStatus("w2", "down");
+  expect(describeStandbys(cluster.state, cluster.service, cluster.leader.now).map(describeFailover)).toEqual([
+    expect.stringContaining("undoes that restore"),
+  ]);
+});
+
+test("reports a lost replica once, unless its failover is impossible", () => {
+  const cluster = createCluster();
+  const listKinds = () =>
+    findServiceProblems(cluster.state, cluster.service, cluster.leader.now).map(({ id }) => id.split("/")[0]);
+  cluster.refresh();
+  cluster.setStatus("w1", "down");
+  cluster.wait(2 * minuteMs);
+  expect(listKinds()).toEqual(["failover"]);
+  cluster.setStatus("m1", "down");
+  expect(listKinds()).toEqual(["tasks", "failover"]);
+});
+
+test("warns about the last writes when it suggests removing the old copy of a failover", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.settle();
+  cluster.end(id);
+  cluster.setStatus("w1", "ready");
+  cluster.update("label=skein.standby");
+  cluster.plan();
+  const warning = /docker volume rm data.*only record of the last writes/;
+  expect(() => cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("w1") })).toThrow(warning);
+  expect(describeSupersededCopy(assertPresent(cluster.state.volume("w1/data"), "the old copy"))).toMatch(warning);
 });

@@ -25,14 +25,30 @@ const intervalPerPause = 50;
 /** This allowance prevents a single long pause from delaying the next refresh. */
 const allowedPauseDebtMs = 3_000;
 const maxRetryMs = 30_000;
+const startGraceMs = 5_000;
+/** The task starts again after a restore, and a refresh fails if that happens during its capture. */
+const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
 
 /** Returns the time from the start of the last refresh to the start of the next. */
 export function getRefreshDelayMs(
   { intervalMs }: StandbyPolicy,
-  { pauseDebtMs = 0, error, isMissing }: Standby,
+  { pauseDebtMs = 0, error, isMissing, attemptedAt = 0, restoredAt }: Standby,
 ): number {
-  const delayMs = error === undefined && isMissing !== true ? intervalMs : Math.min(intervalMs, maxRetryMs);
+  const followsRestore = restoredAt !== undefined && Math.abs(attemptedAt - restoredAt) < restoreRetry.withinMs;
+  const retryMs = followsRestore ? restoreRetry.delayMs : Math.min(intervalMs, maxRetryMs);
+  const delayMs = error === undefined && isMissing !== true && restoredAt === undefined ? intervalMs : retryMs;
   return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
+}
+
+/**
+ * Returns the time before which the standby's files are left alone. Deleting or copying them directly after a failover
+ * would compete with the task's start and crash recovery.
+ */
+export function getQuietUntil(view: View, { serviceId, slot }: Standby, now: Instant): Instant {
+  const failover = view.service(serviceId)?.failover;
+  const endedAt = failover?.state === "completed" && failover.slot === slot ? failover.endedAt : undefined;
+  // An end in the future means that the clock was set back.
+  return endedAt === undefined || endedAt > now ? now : endedAt + startGraceMs;
 }
 
 /** Returns the standby's `pauseDebtMs` after a refresh. */
@@ -69,6 +85,20 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
   });
 }
 
+/** Returns the slots for which `findStandbyProblems` reports the outage, together with a failover that can end it. */
+export function listFailoverSlots(view: View, service: Service): readonly number[] {
+  return listReplicaStates(view, service)
+    .filter(({ source, copy, isBlocked }) => copy !== undefined && !isBlocked && isSourceLost(view, source))
+    .map(({ source }) => source.slot);
+}
+
+/** Returns a clause to append to the description of a failover. It is empty unless the copy predates a restore. */
+export function formatRestoreNote({ restoredAt }: Standby): string {
+  return restoredAt === undefined
+    ? ""
+    : `; the copy is from before the restore at ${new Date(restoredAt).toISOString()}, so a failover undoes that restore`;
+}
+
 export function findStandbyProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
   const policy = getStandbyPolicy(spec);
@@ -85,7 +115,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
           level: "error",
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
-          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${isBlocked ? `; ${error}` : ""}`,
+          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${formatRestoreNote(copy)}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt,
           command: `skein service failover ${spec.Name}${slotFlag}`,
         },

@@ -5,6 +5,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { Group } from "../../../scheduler/place.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
+import { formatRemoveCopyHint } from "../../volume/hints.ts";
 
 /*
  * A move or restore leaves a superseded volume copy behind. Such a copy has outdated or incomplete data, but Docker
@@ -30,7 +31,8 @@ export function excludeCopies(group: Group, copies: readonly Volume[]): Group {
   return { ...group, spec: { ...group.spec, Placement: { ...Placement, Constraints } } };
 }
 
-export function describeSupersededCopy({ name, hostname, reservedBy }: Volume): string {
+export function describeSupersededCopy(copy: Volume): string {
+  const { name, hostname, reservedBy } = copy;
   if (reservedBy !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
-  return `volume ${name} on ${hostname} is an old copy: select this copy with "skein volume use ${name} --node ${hostname}", or, if its data is not needed, run "docker volume rm ${name}" on that node`;
+  return `volume ${name} on ${hostname} is an old copy: select this copy with "skein volume use ${name} --node ${hostname}", or, ${formatRemoveCopyHint(copy)}`;
 }

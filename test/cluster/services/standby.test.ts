@@ -80,6 +80,14 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     expect((await cli("node", "outage", "w1")).stdout).toMatch(/w2 has a standby copy \(\d+s old\)/);
   });
 
+  test("prepares the standby's node for the task's container, and ignores a failure of that step", async () => {
+    const prepareCreate = vi.fn(() => Promise.reject(new Error("injected failure")));
+    world.node("w2").engine.prepareCreate = prepareCreate;
+    await refresh({ error: "earlier failure" });
+    await untilStatus(({ Error: error }) => error === undefined);
+    expect(prepareCreate).toHaveBeenCalled();
+  });
+
   test("stops pausing the task while its volumes do not change", async () => {
     await until("a refresh without a pause", async () => (await refresh()).PausedMs === 0);
     const [pauses, before] = [countPauses(), await untilStatus(() => true)];
@@ -108,7 +116,10 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     // A source that fails during a refresh must not hide the problem from the user who then fails over.
     failingStep = "stage";
     await refresh({ error: "earlier failure" });
-    expect((await cli("service", "failover", "--dry-run", "db")).stderr).toMatch(/No such image.*injected failure/);
+    expect(await cli("service", "failover", "--dry-run", "db")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/No such image.*injected failure/),
+    });
     failingStep = "";
     await refresh({ error: "earlier failure" });
     await untilStatus(({ Error: error }) => error === undefined);

@@ -1,4 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
+import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
@@ -49,6 +50,14 @@ export function switchReplica(
   { run, names, now }: { run: BackupRun & { nodeId: NodeId }; names: readonly string[]; now: Instant },
 ): void {
   recoverReplica(draft, { service, slot }, { names, to: run.nodeId, abandoned: run.abandoned ?? [], now });
+  outdateStandbys(draft, { service, slot }, now);
+}
+
+/** Records that the replica's standby copies have the data from before a restore, and makes their refresh due. */
+function outdateStandbys(draft: Draft, { service, slot }: Replica, now: Instant): void {
+  for (const standby of [...draft.standbys()])
+    if (standby.serviceId === service.id && standby.slot === slot)
+      draft.put("standby", { ...omit(standby, ["attemptedAt", "pauseDebtMs"]), restoredAt: now });
 }
 
 /**

@@ -31,6 +31,8 @@ export function describeStandbys(view: View, service: Service, now: Instant): re
           ID: copy.id,
           CapturedAt: formatRfc3339(copy.capturedAt),
           AgeSeconds: Math.max(0, Math.floor((now - copy.capturedAt) / 1_000)),
+          ...(copy.restoredAt !== undefined && { MissedRestoreAt: formatRfc3339(copy.restoredAt) }),
+          ...(copy.taskError !== undefined && { TaskError: copy.taskError }),
         },
       }),
       ...(active?.pausedMs !== undefined && { PausedMs: active.pausedMs }),

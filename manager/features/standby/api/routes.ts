@@ -7,6 +7,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../a
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
+import { formatRestoreNote } from "../status.ts";
 import { describeStandbys } from "./convert.ts";
 
 export function standbyRoutes(): readonly ClusterRoute[] {
@@ -40,7 +41,7 @@ export async function handleFailover(manager: ManagerBackend, { params, query, s
     return respondToFailover(await manager.submit(move, signal));
   }
   if (standbyId === "") {
-    const state = `the data on ${getNodeName(view, source.from)} is unavailable, and the standby copy is ${formatAge(manager.now() - standby.capturedAt)} old`;
+    const state = `the data on ${getNodeName(view, source.from)} is unavailable, and the standby copy is ${formatAge(manager.now() - standby.capturedAt)} old${formatRestoreNote(standby)}`;
     throw createFailoverError(service, `${state}: confirm the loss of later writes with copy=${standby.id}`);
   }
   return respondToFailover(await manager.submit({ kind: "startFailover", id: service.id, slot, standbyId }, signal));

@@ -20,7 +20,7 @@ import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
 import type { EndFailover } from "../failover.ts";
 import { findFailoverProblem, findRunningFailover } from "../failover.ts";
 import { findService, listStandbyChanges } from "../placement.ts";
-import { getRefreshDelayMs } from "../status.ts";
+import { getQuietUntil, getRefreshDelayMs } from "../status.ts";
 import { isConnected, runStep, whileAllowed } from "./port.ts";
 import { findRefreshObstacle, type PlacedStandby, Refresh } from "./refresh.ts";
 
@@ -71,6 +71,8 @@ function planStandby(
     const canRevert = !running.has(failoverKey) && (isConnected(port, to) || view.node(to) === undefined);
     return canRevert ? { key, run: () => revert(port, standby) } : never;
   }
+  const quietUntil = getQuietUntil(view, standby, now);
+  if (quietUntil > now) return quietUntil;
   if (standby.retiredAt !== undefined) {
     const nodeIds = capturedAt === undefined ? [from, to] : [from];
     const nodeId = nodeIds.find((id) => !cleanedNodes.includes(id) && isConnected(port, id));
