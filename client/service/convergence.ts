@@ -118,7 +118,7 @@ export function computeConvergence(input: {
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);
   const phase = service.UpdateStatus?.Phase;
   const { slots, running, desired } = summarizeReplicas(service, tasks, nodes, target);
-  if (isStopped(service)) return computeStopProgress(service, tasks, nodes);
+  if (isStopped(service)) return computeStopProgress(service, input.tasks, nodes);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
   return {
     name: service.Spec.Name,
@@ -161,9 +161,11 @@ export function isStopped({ Spec }: Service): boolean {
   return Spec.Labels?.["skein.stopped"] === "true";
 }
 
-/** A stopped service has converged when none of its tasks remain on a node. */
+/** A stopped service has converged when none of its tasks remain on a node. One-off tasks keep running. */
 function computeStopProgress(service: Service, tasks: readonly Task[], nodes: readonly Node[]): Convergence {
-  const remaining = tasks.filter(({ Status, NodeID = "" }) => NodeID !== "" && !terminalStates.includes(Status.State));
+  const remaining = tasks.filter(
+    ({ Status, Role, NodeID = "" }) => NodeID !== "" && Role !== "run" && !terminalStates.includes(Status.State),
+  );
   const running = remaining.length;
   const slots = remaining.flatMap(({ NodeID, Slot }): ReplicaStatus[] => {
     const node = nodes.find(({ ID }) => ID === NodeID);

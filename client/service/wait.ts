@@ -179,14 +179,14 @@ function createPoller(
     const listTasks = async (service: readonly string[], more: Record<string, string[]>): Promise<readonly Task[]> =>
       service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
     // While an update is running its release command or canary tasks, the old tasks still serve requests. For such a
-    // service, list the old tasks as well as the up-to-date tasks.
-    const releaseOrCanaryServiceIds = services
-      .filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined)
+    // service, and for a service that is stopping, list the old tasks as well as the up-to-date tasks.
+    const unfilteredServiceIds = services
+      .filter((service) => service.UpdateStatus?.Phase !== undefined || isStopped(service))
       .map(({ ID }) => ID);
-    const otherServiceIds = ids.filter((id) => !releaseOrCanaryServiceIds.includes(id));
+    const otherServiceIds = ids.filter((id) => !unfilteredServiceIds.includes(id));
     const tasks = [
       ...(await listTasks(otherServiceIds, { "_up-to-date": ["true"] })),
-      ...(await listTasks(releaseOrCanaryServiceIds, {})),
+      ...(await listTasks(unfilteredServiceIds, {})),
     ];
     const hasNewNode = tasks.some(({ NodeID = "" }) => NodeID !== "" && !nodesById.has(NodeID));
     if (hasNewNode || services.some(isStopped)) {
