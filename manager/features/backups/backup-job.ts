@@ -10,7 +10,7 @@ import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isLive, isRunning, type Task } from "../../../model/task/task.ts";
+import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import {
   findTasksUsingVolumes,
   listTasks,
@@ -96,7 +96,7 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   if (otherWriter !== undefined) return otherWriter;
   if (mode === "stop") return { kind: "volumes", volumes, inspects, isWarmUp: true };
   // Wait for tasks that are still starting, because a container that starts during the backup would not be paused.
-  if (tasks.some((task) => task.desiredState === "running" && task.status.state === "starting"))
+  if (tasks.some((task) => task.nodeId === nodeId && isAboutToRun(task)))
     return { obstacle: "the task is still starting", isBrief: true };
   // A backup must never pause the tasks of other stacks.
   const taskIds = findWriters(view, { nodeId, volumes })
@@ -104,6 +104,12 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
     .map(({ id }) => id);
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
+}
+
+/** A task with an error, such as a missing image, may never start, and must not prevent backups. */
+function isAboutToRun({ desiredState, status: { state, error } }: Task): boolean {
+  if (desiredState !== "running") return false;
+  return state === "starting" || (compareStates(state, "starting") < 0 && error === undefined);
 }
 
 /** Returns what the node needs in order to find the replica's data outside the volumes. */

@@ -301,6 +301,12 @@ test("lists and restores the backups of a renamed service, but only within the c
   const plan = await requestAs(banker, "POST /skein/v1/services/bank_postgres/restore", { DryRun: true });
   expect(plan.body).toMatchObject({ Plan: { Backup: { ID } }, Warnings: ["the backup was made by service bank_db"] });
   expect((await post("/services/bank_db/restore")).body.message).toContain("--from bank_db");
+  await follower.request("POST", "/services/create", { ...createSpec("bank", "bank_other"), Name: "bank_other" });
+  expect(await get("/backups/snapshots?service=bank_other&warnings=true")).toEqual({
+    Backups: [],
+    Warnings: [expect.stringContaining("removed services with backups: bank_db")],
+  });
+  await follower.request("DELETE", "/services/bank_other");
 
   const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
   const tryName = async (name: string) => {

@@ -150,7 +150,15 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
   if (!parseLenientBoolean(query, "warnings")) return json(200, Backups);
-  return json(200, { Backups, Warnings: [describeUnreadNodes(view, listing) ?? []].flat() } satisfies BackupList);
+  const Warnings = [describeUnreadNodes(view, listing) ?? [], describeRemovedServices(listing) ?? []].flat();
+  return json(200, { Backups, Warnings } satisfies BackupList);
+}
+
+/** A renamed service does not inherit dumps, so its list is empty although its backups exist. */
+function describeRemovedServices({ backups, removedServices }: BackupListing): string | undefined {
+  if (backups.length > 0 || removedServices.length === 0) return undefined;
+  const names = removedServices.slice(0, 10).join(", ");
+  return `if the service was renamed, list the backups of its previous name (removed services with backups: ${names})`;
 }
 
 /** Throws if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */

@@ -28,6 +28,21 @@ test("waits for the new task if the outdated task has no dump command", () => {
   expect(listJobs(simulation)).toMatchObject([{ command: "dump new", taskId: current?.id }]);
 });
 
+test("waits for a task that its node has not started yet, so that the backup can pause it", () => {
+  const simulation = new Simulation().deploy();
+  simulation.run({ kind: "stopService", id: simulation.service.id, stopped: true });
+  simulation.settle().wait(1_000).run({ kind: "stopService", id: simulation.service.id, stopped: false });
+  simulation.stepUntil(simulation.backUp(), "store");
+  expect(listJobs(simulation)).toMatchObject([{ pause: { taskIds: [expect.any(String)] } }]);
+});
+
+test("backs up the volumes of a task that cannot be scheduled", () => {
+  const simulation = new Simulation().deploy();
+  simulation.update("constraint=node.id==w9");
+  const id = simulation.settle().backUp();
+  expect(simulation.settle().getRun(id)).toMatchObject({ state: "complete" });
+});
+
 test("records the volumes that a dump could read", () => {
   const simulation = new Simulation().deploy(...dump("old"));
   simulation.backUp();

@@ -41,6 +41,8 @@ export function formatErrorLine(line: string): string {
 }
 
 const missingRepositoryExitCode = 10;
+const damageHint =
+  "; the repository is damaged: to restore, select another backup with --backup; if the service's data is intact, make a new backup, and verify it";
 
 /** Thrown when restic exits with an error. */
 export class ResticError extends Error {
@@ -48,7 +50,8 @@ export class ResticError extends Error {
   readonly exitCode: number;
 
   constructor(command: string, exitCode: number, details: string) {
-    super(`restic ${command} failed with exit code ${exitCode}${details === "" ? "" : `: ${details}`}`);
+    const hint = details.includes("ciphertext verification failed") ? damageHint : "";
+    super(`restic ${command} failed with exit code ${exitCode}${details === "" ? "" : `: ${details}`}${hint}`);
     this.exitCode = exitCode;
   }
 }
