@@ -6,6 +6,7 @@ import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { getDependencies, getStartOrder } from "../compose/schema/depends-on.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
+import { postServiceAction } from "../service/action.ts";
 import { computeConvergence, isStopped, type WaitTarget } from "../service/convergence.ts";
 import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { compareStrings } from "../text/strings.ts";
@@ -77,10 +78,11 @@ function getGroups(graph: Graph): readonly (readonly string[])[] {
 
 /** Returns undefined if the service is skipped. */
 async function applyAction(
-  { api, terminal }: ClientContext,
+  context: ClientContext,
   service: Service,
   action: StackAction,
 ): Promise<WaitTarget | undefined> {
+  const { api, terminal } = context;
   const { ID, Spec, UpdateStatus } = service;
   const skipReason = await findSkipReason(api, service, action);
   if (skipReason !== undefined) {
@@ -88,7 +90,7 @@ async function applyAction(
     return undefined;
   }
   terminal.printLine(`${progressVerbs[action]} service ${Spec.Name}`);
-  await api.post(`/skein/v1/services/${ID}/${action}`);
+  await postServiceAction(context, service, action);
   return { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true };
 }
 

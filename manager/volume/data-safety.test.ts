@@ -67,3 +67,17 @@ test("does not retry a move off a drained node while the data from before the la
   scenario.run("holds m1 data");
   expect(getNextAttempt(scenario.world.state, move, slot).at).toBe(15_000);
 });
+
+test("does not offer the copy of a failed move to another replica whose node is down", () => {
+  const scenario = new ScenarioRunner();
+  const { world } = scenario;
+  const join = (name: string): readonly string[] => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
+  for (const line of ["availability m1 pause", ...join("w1"), ...join("w2"), "create db replicas=2 volume=data:/data"])
+    scenario.run(line);
+  for (const line of ["work", "holds w1 data", "holds w2 data", ...join("w3"), "move db w3 1", "move db stop", "work"])
+    scenario.run(line);
+  for (const line of ["holds w3 data", "move db fail", "kill w2"]) scenario.run(line);
+  const { id: moveId, stoppedAt } = world.state.serviceByName("db").move;
+  world.mustRun({ kind: "releaseVolume", id: "w3/data", moveId, outcome: "modified" });
+  expect(world.state.volume("w3/data")).toMatchObject({ replacedBy: "w1", copiedAt: stoppedAt });
+});

@@ -37,10 +37,15 @@ export function hasNoReportedFiles(view: View, names: readonly string[]): boolea
 export function formatLostDataHint(view: View, lost: LostData): string {
   const { names, hostname, serviceName, labels, slotFlag } = lost;
   const volumes = names.join(" ");
-  const oldCopy = [...view.volumesNamed(names[0] ?? "")].find(
+  const copies = [...view.volumesNamed(names[0] ?? "")].filter(
     (copy) => copy.replacedBy === hostname && copy.content === "data" && getAvailability(view, copy) === "available",
   );
+  const movedCopy = copies.find(({ copiedAt }) => copiedAt !== undefined);
+  const oldCopy = copies.find(({ copiedAt }) => copiedAt === undefined);
   const fixes = [
+    ...(movedCopy === undefined
+      ? []
+      : [`use ${describeMovedCopy(movedCopy)} with "skein volume use ${volumes} --node ${movedCopy.hostname}"`]),
     ...listStandbyFixes(view, lost),
     ...(backupLabel.to in labels
       ? [`restore a backup with "skein service recover ${serviceName} --from-backup${slotFlag}"`]
@@ -54,6 +59,11 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
   if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
   return `if the data is permanently lost, ${fixes.join(", or ")}`;
+}
+
+/** Includes the time, because the task may have run on the source again since the move failed. */
+export function describeMovedCopy({ hostname, copiedAt = 0 }: Volume): string {
+  return `the complete copy from ${new Date(copiedAt).toISOString()} that a failed move left on ${hostname}`;
 }
 
 function listStandbyFixes(view: View, lost: LostData): readonly string[] {

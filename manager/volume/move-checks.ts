@@ -61,6 +61,21 @@ export function locateSlotData(view: View, service: Service, slot: number): Node
   return location.kind === "node" ? location.nodeId : undefined;
 }
 
+/**
+ * Returns, for each slot, the reason why its next task would wait for a user to restore or choose its data. A service
+ * without tasks has no task error that shows these reasons.
+ */
+export function listDataProblems(view: View, service: Service): readonly (string | undefined)[] {
+  const { spec } = getServingService(service);
+  if (spec.Mode.Replicated === undefined || !keepsVolumes(spec) || !hasNodeVolumes(spec.TaskTemplate)) return [];
+  const tasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }) => slot);
+  const locator = new VolumeLocator(view, service, spec.TaskTemplate);
+  return listSlots(view, service).map((slot) => {
+    const location = locator.locate(slot, findLatestVolumeNode(tasks.get(slot) ?? []) ?? service.homes?.[slot]);
+    return location.kind === "wait" && location.isBrief !== true ? location.reason : undefined;
+  });
+}
+
 export function getSlotVolumes(view: View, service: Service, slot: number, nodeId: NodeId): readonly string[] {
   return [
     ...new Set(
@@ -174,8 +189,9 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
       return `${subject} is reserved by another move, or is being cleaned up: retry later`;
     if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;
     const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !mayHoldLocalData(copy));
-    if (!isDisposable && !(isPermanentOldCopy(copy) && renamesOldCopies(view, service, plan.slot, node)))
-      return `${subject} already exists: ${formatRemoveCopyHint(copy)}`;
+    const isRenamed =
+      isPermanentOldCopy(copy) && (copy.copiedAt !== undefined || renamesOldCopies(view, service, plan.slot, node));
+    if (!isDisposable && !isRenamed) return `${subject} already exists: ${formatRemoveCopyHint(copy)}`;
   }
   return undefined;
 }

@@ -54,6 +54,11 @@ export interface Volume extends ReportedVolume {
    * the old copy does not expire, and a move that replaces it keeps its data in another volume.
    */
   readonly keptFor?: ServiceId;
+  /**
+   * Set on the complete copy that a failed move has left on its target. The copy has all writes up to this time. A later
+   * move to this node keeps its data in another volume.
+   */
+  readonly copiedAt?: Instant;
   /** True if the volume was deleted on its node while a service needed the data. */
   readonly isDeleted?: boolean;
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
@@ -71,6 +76,7 @@ const abandonmentFields = [
   "expiresAt",
   "fingerprint",
   "keptFor",
+  "copiedAt",
   "replacedBy",
 ] as const;
 
@@ -87,8 +93,9 @@ export function clearAbandonmentFields(copy: Volume): Volume {
  * only for the node ID that it was made for.
  */
 export function getAbandonmentFields(copy: Volume): Partial<Volume> {
-  const { isStale, supersededAt, expiresAt, fingerprint, keptFor, replacedBy } = copy;
+  const { isStale, supersededAt, expiresAt, fingerprint, keptFor, copiedAt, replacedBy } = copy;
   return {
+    ...(copiedAt !== undefined && { copiedAt }),
     ...(keptFor !== undefined && { keptFor }),
     ...(replacedBy !== undefined && { replacedBy }),
     ...(isStale === true && { isStale }),

@@ -1,3 +1,4 @@
+import { postServiceAction } from "../../../client/service/action.ts";
 import type { WaitTarget } from "../../../client/service/convergence.ts";
 import { type ServiceWaitOptions, waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";
@@ -67,7 +68,7 @@ async function runActionOnServices(
   const waitTargets: WaitTarget[] = [];
   const exitCode = await forEachName(context, names, async (name) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
-    await context.api.post(`/skein/v1/services/${service.ID}/${verb}`);
+    await postServiceAction(context, service, verb);
     waitTargets.push({
       id: service.ID,
       previousUpdateStartTime: service.UpdateStatus?.StartedAt,

@@ -5,10 +5,13 @@ import { getRequestedService, getServingService, isReplica } from "../../../mode
 import type { Service } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import type { Draft } from "../../store/draft.ts";
+import { listDataProblems } from "../../volume/move-checks.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getResumedJobFields } from "./job.ts";
 import { updateService } from "./service.ts";
+
+const maxWarnings = 10;
 
 /**
  * Stops or starts a service. This is not a service update, so the previous spec and any running update are unaffected.
@@ -19,7 +22,11 @@ export function stopService(
   { now }: Context,
 ): CommandResult {
   const service = getRequestedService(requireRow(draft, "service", id));
-  if (isStopped(service.spec) === stopped) return done;
+  const problems = stopped ? listDataProblems(draft, service).filter((problem) => problem !== undefined) : [];
+  const warnings = [...new Set(problems)]
+    .slice(0, maxWarnings)
+    .map((problem) => `service ${service.spec.Name} will wait when it is started again: ${problem}`);
+  if (isStopped(service.spec) === stopped) return { ...done, warnings };
   const spec = withStoppedLabel(service.spec, stopped);
   draft.put("service", {
     ...service,
@@ -28,7 +35,7 @@ export function stopService(
     ...getResumedJobFields(service, spec, now),
     ...(stopped && getStoppedSlots(draft, service)),
   });
-  return done;
+  return { ...done, warnings };
 }
 
 /**

@@ -24,7 +24,7 @@ import {
   type ReplicaVolume,
 } from "../../operations/replica.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { formatSlotFlag } from "../../volume/hints.ts";
+import { describeMovedCopy, formatSlotFlag } from "../../volume/hints.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -244,14 +244,18 @@ function describeNewerOldCopies(view: View, replica: Replica, time: number): rea
       (copy) =>
         copy.replacedBy === hostname &&
         copy.content === "data" &&
-        (copy.supersededAt ?? 0) > time &&
+        (copy.copiedAt ?? copy.supersededAt ?? 0) > time &&
         isReachable(view, copy),
     ),
   );
   return [...Map.groupBy(oldCopies, ({ hostname }) => hostname)].map(([hostname, copies]) => {
     const names = copies.map(({ name }) => name);
-    const replacedAt = new Date(copies[0]?.supersededAt ?? 0).toISOString();
-    return `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${replacedAt}, after the backup was made: to use that copy instead, run "skein volume use ${names.join(" ")} --node ${hostname}"`;
+    const [first] = copies;
+    const cause =
+      first?.copiedAt === undefined
+        ? `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${new Date(first?.supersededAt ?? 0).toISOString()}, after the backup was made`
+        : `${describeMovedCopy(first)} is newer than the backup`;
+    return `${cause}: to use that copy instead, run "skein volume use ${names.join(" ")} --node ${hostname}"`;
   });
 }
 

@@ -3,7 +3,7 @@ import { omit } from "../../../base/collections.ts";
 import type { SkeinError } from "../../../base/error.ts";
 import { precondition } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
-import { clearAbandonmentFields, isPermanentOldCopy, volumeId } from "../../../model/cluster/volume.ts";
+import { clearAbandonmentFields, isPermanentOldCopy, type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
@@ -279,17 +279,24 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
   // volume use`, or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
-  // With `replacedBy`, the error of the waiting task offers this copy, and a failover keeps it under another name.
-  const source = findLostSource(draft, copy.name);
-  const kept = {
-    ...(source && { replacedBy: source.hostname }),
-    ...omit(copy, ["reservedBy", "expiresAt", "fingerprint"]),
-  };
   if (outcome === "absent") draft.drop("volume", id);
-  else if (outcome === "modified") draft.put("volume", kept);
+  else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy));
   else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, ["reservedBy"]));
   else draft.put("volume", clearAbandonmentFields(copy));
   return done;
+}
+
+/** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
+function keepCopy(draft: Draft, copy: Volume): Volume {
+  const { name, reservedBy: moveId, supersededAt = 0 } = copy;
+  const kept = omit(copy, ["reservedBy", "expiresAt", "fingerprint"]);
+  const lost = findLostSource(draft, name);
+  if (lost === undefined) return kept;
+  if (moveId === undefined) return { replacedBy: lost.hostname, ...kept };
+  const move = [...draft.services()].find((service) => service.move?.id === moveId)?.move;
+  // The lost copy may belong to another replica, which must not be offered this data.
+  const source = (move && draft.volume(volumeId(move.from, name))) ?? lost;
+  return { ...kept, replacedBy: source.hostname, copiedAt: move?.stoppedAt ?? supersededAt };
 }
 
 function setMove(draft: Draft, service: Service, move: VolumeMove): void {

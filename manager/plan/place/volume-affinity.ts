@@ -21,6 +21,7 @@ import {
 } from "../../volume/copies.ts";
 import { formatLostDataHint, formatSlotFlag, hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
+import { listDataProblems } from "../../volume/move-checks.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
@@ -233,10 +234,14 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
 
 /**
  * Returns the reasons why the volumes of the service's pending tasks cannot be located. The result is empty if any task
- * without a node is pending for a different reason.
+ * without a node is pending for a different reason. For a service without live tasks, the result is about its next tasks.
  */
 export function getVolumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
+  if (![...view.tasksOfService(service.id)].some(isLive)) {
+    const problems = listDataProblems(view, service);
+    return problems.every((problem) => problem !== undefined) ? [...new Set(problems)] : [];
+  }
   const slotTasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
   const volumeLocator = new SlotVolumeLocator(view, service, { in: (slot) => slotTasks.get(slot) ?? [] });
   const waiting = [...slotTasks.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);

@@ -148,35 +148,65 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(listVolumes("w2").filter((name) => /late|skein-move/.test(name))).toEqual([]);
   });
 
-  test("keeps the new copy if the move fails before the source has reported that its volume was deleted", async () => {
-    await world.createService("gone");
+  /** Fails a move to w2 after its final copy pass, before w1 has reported that its volume was deleted. */
+  async function loseSourceDuringMove(name: string): Promise<void> {
+    const data = `${name}_data`;
+    await world.createService(name);
     const { engine } = world.node("w1");
     const { verify } = MoveSource.prototype;
     const volume = vi.spyOn(engine, "volume");
     const discard = vi.spyOn(MoveTarget.prototype, "discard");
     const report = vi.spyOn(engine.volumeStore, "set");
     vi.spyOn(MoveSource.prototype, "verify").mockImplementation(async function (this: MoveSource, ...values) {
-      world.node("w2").engine.volumeStore.set("gone_data", "data");
+      world.node("w2").engine.volumeStore.set(data, "data");
       report.mockImplementation(() => undefined);
       vi.spyOn(engine.volumeStore, "find").mockResolvedValue(undefined);
-      for (const { id } of (await engine.volume("gone_data"))?.users ?? []) await engine.remove(id);
-      await engine.removeVolume("gone_data");
+      for (const { id } of (await engine.volume(data))?.users ?? []) await engine.remove(id);
+      await engine.removeVolume(data);
       return await verify.apply(this, values).finally(() => volume.mockClear());
     });
-    expect(await world.move("gone", "w2")).toMatchObject({ State: "failed" });
+    expect(await world.move(name, "w2")).toMatchObject({ State: "failed" });
     await until("the cleanup to begin", async () => volume.mock.calls.length + discard.mock.calls.length > 0);
     report.mockRestore();
-    engine.volumeStore.set("gone_data", undefined);
-    await until("the end of the cleanup", async () => (await world.copies("gone_data"))["w2"]?.Reserved !== true);
-    expect(fs.existsSync(world.path("w2", "gone_data", "base"))).toBe(true);
-    await until("the advice", async () =>
-      (await cli("service", "ps", "--no-trunc", "gone")).stdout.includes("use gone_data --node w2"),
-    );
+    engine.volumeStore.set(data, undefined);
+    await until("the end of the cleanup", async () => (await world.copies(data))["w2"]?.Reserved !== true);
+    expect(fs.existsSync(world.path("w2", data, "base"))).toBe(true);
+    vi.restoreAllMocks();
+  }
+
+  test("keeps the new copy if the move fails before the source has reported that its volume was deleted", async () => {
+    await loseSourceDuringMove("gone");
+    const advice = await until("the advice", async () => {
+      const { stdout } = await cli("service", "ps", "--no-trunc", "gone");
+      return stdout.includes("use gone_data --node w2") && stdout;
+    });
+    expect(advice).toMatch(/use the complete copy from \S+Z that a failed move left on w2 with/);
+    expect(advice).not.toContain("older data");
     expect(await cli("volume", "use", "gone_data", "--node", "w2")).toMatchObject({
       exitCode: 0,
       stdout: "gone_data\n",
     });
     await world.untilRunningOn("gone", "w2");
+  });
+
+  test("prints how to get the data back when a service is stopped after its volume was deleted", async () => {
+    await loseSourceDuringMove("idle");
+    const advice = /service idle will wait when it is started again: volume idle_data was deleted on w1.*--node w2/;
+    expect(await cli("service", "stop", "idle")).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(advice) });
+  });
+
+  test("repeats a move whose complete copy has stayed on the target, and keeps that copy under another name", async () => {
+    await loseSourceDuringMove("again");
+    const { engine } = world.node("w1");
+    await engine.createVolume("again_data", {});
+    fs.writeFileSync(world.path("w1", "again_data", "restored"), "");
+    engine.volumeStore.set("again_data", "data");
+    await world.untilRunningOn("again", "w1");
+
+    const { State, KeptVolumes: [kept = ""] = [] } = await world.move("again", "w2");
+    expect(State).toBe("completed");
+    expect(fs.readdirSync(world.path("w2", "again_data"))).toEqual(["restored"]);
+    expect(fs.readdirSync(world.path("w2", kept))).toEqual(["base"]);
   });
 
   test("fails before stopping the task if the target node cannot pull the image, lacks disk space or already has data in the volume", async () => {

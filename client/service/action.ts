@@ -1,0 +1,13 @@
+import type { Service, ServiceUpdateResponse } from "../../model/api/responses.ts";
+import type { ClientContext } from "../context.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+
+/** Stops, starts or restarts a service, and prints the warnings of the response. */
+export async function postServiceAction(
+  { api, terminal }: ClientContext,
+  { ID }: Service,
+  verb: "stop" | "start" | "restart",
+): Promise<void> {
+  const response = await api.post<ServiceUpdateResponse | undefined>(`/skein/v1/services/${ID}/${verb}`);
+  for (const warning of response?.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
+}
