@@ -2,6 +2,8 @@ import type { Node } from "../../model/api/responses.ts";
 import { getNodeName, listNodes } from "../machine/cluster.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage } from "../machine/session.ts";
+import { scripts } from "./scripts.ts";
+import type { Member } from "./takeover.ts";
 
 /*
  * The advice for failed nodes. Only the user can tell a lost node from a partitioned node that still runs containers.
@@ -27,6 +29,23 @@ export function describeLostNodes(nodes: readonly Node[]): readonly string[] {
   return nodes
     .filter(({ Status }) => Status.State !== "ready")
     .map((node) => `node ${getNodeName(node)}: ${describeLostNode(node)}`);
+}
+
+/**
+ * Returns the advice for each manager whose networking agent has stopped. `docker swarm init --force-new-cluster` stops
+ * that agent until the engine restarts (moby/moby#36860). The node stays ready, but its tasks neither start nor stop.
+ */
+export async function describeStalledManagers(members: readonly Member[]): Promise<readonly string[]> {
+  const managers = members.filter(({ isManager }) => isManager);
+  // The checks for lost nodes report a host that cannot be reached.
+  const ports = await Promise.all(managers.map(({ host }) => host.run(scripts.checkGossipPort, []).catch(getCliMessage)));
+  return managers
+    .filter((_, index) => ports[index]?.trim() === "closed")
+    .map(
+      ({ hostname }) =>
+        `node ${hostname}: Swarm's networking has stopped (port 7946 is closed), which happens after --force-new-cluster. ` +
+        `Run \`systemctl restart docker\` on ${hostname}. This also restarts the tasks on that node`,
+    );
 }
 
 /** Without the flag, Docker cannot choose between the host's address and Skein's mesh address, and stops its manager. */

@@ -61,6 +61,9 @@ tar --create --gzip --directory="$1" --file=${archivePath}.part swarm || [ $? = 
 sync ${archivePath}.part
 mv ${archivePath}.part ${archivePath}`;
 
+/** Prints "closed" if no socket listens on Swarm's gossip port, 7946/tcp. */
+const checkGossipPort = `grep -qs ':1F0A [0:]* 0A ' /proc/net/tcp /proc/net/tcp6 || echo closed`;
+
 export const scripts = {
   request,
   readState,
@@ -69,4 +72,5 @@ export const scripts = {
   removeImage,
   readSecrets,
   archiveSwarm,
+  checkGossipPort,
 } as const;

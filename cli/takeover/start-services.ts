@@ -5,7 +5,7 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeName, listNodes } from "../machine/cluster.ts";
 import { getCliMessage } from "../machine/session.ts";
-import { describeLostNodes, formatRemoval } from "./nodes.ts";
+import { describeLostNodes, describeStalledManagers, formatRemoval } from "./nodes.ts";
 import {
   countSlots,
   describeInstability,
@@ -63,13 +63,16 @@ export async function startServices(takeover: Takeover, orchestrator: Orchestrat
   let isMonitoring = false;
   const findObstacle = async (): Promise<string | undefined> => {
     const readAt = session.now();
-    const { services: found, nodeIds, lostNodes } = await readServices(takeover, orchestrator);
+    const [{ services: found, nodeIds, lostNodes }, stalledManagers] = await Promise.all([
+      readServices(takeover, orchestrator),
+      describeStalledManagers(orchestrator === "Swarm" ? [takeover.manager] : []),
+    ]);
     const exitedIds = oldIds ?? new Set(found.flatMap(({ tasks }) => tasks.filter(hasExited)).map(({ ID }) => ID));
     oldIds = exitedIds;
     const services = found.map((service) => ({ ...service, completed: listCompletedTasks(service, exitedIds) }));
     const isOrdered = session.now() - startedAt < priorityTimeoutMs;
     const failures = await applyNextSteps(takeover, orchestrator, services, { nodeIds, isOrdered });
-    const obstacles: string[] = [];
+    const obstacles = [...stalledManagers];
     for (const starting of services) {
       const { Name } = starting.record.spec;
       const obstacle =

@@ -7,7 +7,7 @@ import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts"
 import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitUntil } from "../machine/session.ts";
 import { getSlot, listFinishedTasks, mayBeStoppedServer } from "./history.ts";
-import { describeFailure, describeLostNodes } from "./nodes.ts";
+import { describeFailure, describeLostNodes, describeStalledManagers } from "./nodes.ts";
 import { dropFinishedSlot } from "./scaling.ts";
 import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
 import {
@@ -157,7 +157,8 @@ export async function waitUntilStopped(takeover: Takeover, source: Orchestrator,
       { members },
       (orchestrator, name) => orchestrator === source || stoppedServices.some(({ Spec }) => Spec.Name === name),
     );
-    return container ?? (activeTask && `task ${activeTask.ID} is ${activeTask.Status.State}`);
+    const obstacle = container ?? (activeTask && `task ${activeTask.ID} is ${activeTask.Status.State}`);
+    return obstacle && [...(await describeStalledManagers([takeover.manager])), obstacle].join("; ");
   });
 }
 

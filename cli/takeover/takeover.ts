@@ -7,7 +7,7 @@ import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, type Session } from "../machine/session.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import { createEngineApi } from "./engine-api.ts";
-import { describeLostNode, swarmRecoveryCommand } from "./nodes.ts";
+import { describeLostNode, describeStalledManagers, swarmRecoveryCommand } from "./nodes.ts";
 import type { TakeoverState } from "./state.ts";
 
 /** A node of the Swarm. */
@@ -94,13 +94,15 @@ export async function connectMembers(
   );
   const unknownHosts = reachedMembers.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
   const problems = results.filter((result) => typeof result === "string");
+  const members = [manager, ...results.filter((result) => typeof result !== "string")] as const;
   throwIfProblems([
     ...unknownHosts.map(({ host }) => `${host.name}: the host is not a node of this Swarm. Omit this argument`),
     // An unreachable argument is harmless if every node was reached. The argument may be a node that has been removed.
     ...(problems.length === 0 ? [] : specifiedMembers.filter((member) => typeof member === "string")),
     ...problems,
+    ...(await describeStalledManagers(members)),
   ]);
-  return [manager, ...results.filter((result) => typeof result !== "string")];
+  return members;
 }
 
 export async function identifyMember(host: Host): Promise<Member> {

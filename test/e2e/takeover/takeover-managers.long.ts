@@ -54,9 +54,9 @@ async function runWithLoss(line: string, title: string, host: string): Promise<s
 
 /** Runs the commands that the output recommends for the lost hosts. If one fails, the next output repeats the advice. */
 async function followAdvice(output: string): Promise<void> {
-  const commands = [...output.matchAll(/`((?:docker|skein) (?:node|swarm init) [^`]+)`/g)].map(([, line = ""]) => line);
-  for (const line of new Set(commands)) {
-    if (!line.includes("--force-new-cluster") && !lostHosts.has(line.split(" ").at(-1) ?? "")) continue;
+  const pattern = /`((?:docker|skein) (?:node|swarm init) [^`]+|systemctl restart docker(?=` on m2))`/g;
+  for (const line of new Set([...output.matchAll(pattern)].map(([, line = ""]) => line))) {
+    if (line.includes(" node ") && !lostHosts.has(line.split(" ").at(-1) ?? "")) continue;
     const { code, stderr } = await lab.try("m2", line.replace("ADDRESS", lab.plan("m2").address));
     log(`m2# ${line}${code === 0 ? "" : `\n${stderr}`}`);
   }
@@ -88,9 +88,24 @@ it("continues `back` after both clusters have lost quorum", async () => {
   await expectRunning("Swarm");
 });
 
-it("completes `finish` without a node that is lost while Swarm is being removed", async () => {
+it("continues with `start` when --force-new-cluster has stopped Swarm's networking during `back`", async () => {
+  await complete("start");
+  let recovery: Promise<unknown> | undefined;
+  const { code, output } = await runLogged(lab, "back bob@m2", (text, kill) => {
+    if (/^Waiting for the services to start.*systemctl restart docker/.test(text)) kill("SIGINT");
+    if (!isStep(text, "Checking that the containers")) return;
+    kill("SIGSTOP");
+    recovery = lab
+      .sh("m2", `docker swarm init --force-new-cluster --advertise-addr ${lab.plan("m2").address}`)
+      .finally(() => kill("SIGCONT"));
+  });
+  await recovery;
+  expect(code, output).not.toBe(0);
   await complete("start");
   await expectRunning("Skein");
+});
+
+it("completes `finish` without a node that is lost while Swarm is being removed", async () => {
   await runWithLoss("finish bob@m2", "Saving Swarm's state", "w1");
   const output = await complete("finish");
   expect(output).toContain(`Warning: failed to connect over SSH to bob@${lab.plan("w1").address}`);
