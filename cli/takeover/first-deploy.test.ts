@@ -5,8 +5,9 @@ import { createApi } from "../api/client.ts";
 import { toNodeApi } from "../machine/node-api.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
+import { dropFinishedSlot } from "./scaling.ts";
 import { getNetworkIds, getUserNetworks } from "./snapshot.ts";
-import { toNetworkRequest, toServiceRecord, translateSpec } from "./specs.ts";
+import { type ServiceRecord, toNetworkRequest, toServiceRecord, translateSpec } from "./specs.ts";
 
 /* defaults.json has the responses of Docker Swarm 20.10.24 after `docker stack deploy -c defaults.yml app`. */
 
@@ -15,7 +16,7 @@ const swarm: { readonly services: readonly Service[]; readonly networks: readonl
   readFileSync(`${directory}/defaults.json`, "utf8"),
 );
 
-async function importStack(cluster: Cluster): Promise<void> {
+async function importStack(cluster: Cluster, change = (record: ServiceRecord) => record): Promise<void> {
   const endpoint = { kind: "unix", path: cluster.host.slice("unix://".length), text: cluster.host } as const;
   const api = toNodeApi(
     createApi(endpoint, undefined, { warn: () => undefined, signal: new AbortController().signal }),
@@ -30,7 +31,7 @@ async function importStack(cluster: Cluster): Promise<void> {
     const { Secrets = [], Configs = [] } = service.Spec.TaskTemplate.ContainerSpec;
     for (const { SecretID } of Secrets) ids[SecretID] = secret.ID;
     for (const { ConfigID } of Configs) ids[ConfigID] = config.ID;
-    await api.post("/services/create", translateSpec(toServiceRecord(service, []).spec, ids));
+    await api.post("/services/create", translateSpec(change(toServiceRecord(service, [])).spec, ids));
   }
 }
 
@@ -55,4 +56,35 @@ it.each(["skein", "docker"])("keeps all tasks and ports when %s deploys the unch
     : cluster.docker(args, directory));
   expect(outcome.exitCode, outcome.stderr).toBe(0);
   expect(describeServices()).toEqual(before);
+});
+
+it.each(["skein", "docker"])("runs a finished one-off task again only when %s deploys a change", async (cli) => {
+  const cluster = await Cluster.start();
+  onTestFinished(() => cluster.stop());
+  const { state } = cluster.world;
+  const names = ["app_bare", "app_full"];
+  const nodeIds = [...state.nodes()].map(({ id }) => id);
+  await importStack(cluster, (record) => {
+    if (!names.includes(record.spec.Name)) return record;
+    const finished = nodeIds.map((nodeId) => ({ id: nodeId, slot: "1", nodeId }));
+    return finished.reduce(dropFinishedSlot, { ...record, slots: { 1: "node" } });
+  });
+  const deploy = async (file: string, ...flags: readonly string[]): Promise<string> => {
+    const args = ["stack", "deploy", "--detach=true", "--resolve-image", "never", "-c", "defaults.yml", "-c", file];
+    const outcome = await (cli === "skein" || flags.length > 0
+      ? skein([...args, ...flags, "app"], { host: cluster.host, directory })
+      : cluster.docker([...args, "app"], directory));
+    expect(outcome.exitCode, outcome.stderr).toBe(0);
+    return outcome.stdout;
+  };
+  const countTasks = () =>
+    [...state.services()]
+      .filter(({ spec }) => names.includes(spec.Name))
+      .map(({ id }) => state.tasksOfService(id).length);
+  expect(await deploy("unchanged.yml", "--dry-run")).not.toMatch(/app_(bare|full):/);
+  for (const file of ["unchanged.yml", "unchanged.yml", "changed.yml"]) {
+    expect(countTasks()).toEqual([0, 0]);
+    await deploy(file);
+  }
+  expect(countTasks()).toEqual([1, 1]);
 });

@@ -1,4 +1,5 @@
 import type { Task } from "../../model/api/responses.ts";
+import { oneOffLabel } from "../../model/labels/takeover.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 
 /* Pure functions that read the task history of one service in the cluster that is about to be stopped. */
@@ -7,6 +8,8 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 const crashLoopMs = 300_000;
 /** The tasks of a crash loop do not all live equally long. */
 const lifetimeMarginMs = 5_000;
+/** Few one-off tasks run longer. */
+const serverLifetimeMs = 300_000;
 
 export function getSlot({ Slot, NodeID }: Task): number | string | undefined {
   return Slot || NodeID;
@@ -32,11 +35,25 @@ export function listFinishedTasks({ TaskTemplate }: ServiceSpec, tasks: readonly
 }
 
 /**
- * Whether exit code 0 may mean that a server was stopped, for example by a reboot. Both servers and one-off tasks
- * commonly have the condition "on-failure". Unlike "none", that condition also allows a task to run more than once.
+ * Whether exit code 0 may mean that a server was stopped, for example by a reboot. Both servers and one-off tasks have
+ * the conditions "on-failure" and "none", so only the user can tell them apart.
  */
-export function mayBeStoppedServer({ TaskTemplate }: ServiceSpec): boolean {
-  return TaskTemplate.RestartPolicy?.Condition === "on-failure";
+export function mayBeStoppedServer({ Labels, TaskTemplate }: ServiceSpec): boolean {
+  return (TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any" && Labels?.[oneOffLabel] !== "true";
+}
+
+/** Whether a finished task has run for a long time, or has the ports or the health check of a server. */
+export function isLikelyStoppedServer(spec: ServiceSpec, task: Task): boolean {
+  const [test = "NONE"] = spec.TaskTemplate.ContainerSpec.Healthcheck?.Test ?? [];
+  const hasPorts = (spec.EndpointSpec?.Ports ?? []).length > 0;
+  return mayBeStoppedServer(spec) && (hasPorts || test !== "NONE" || getLifetimeMs(task) >= serverLifetimeMs);
+}
+
+export function formatStoppedServerAdvice({ Name }: ServiceSpec, cli: string): string {
+  return (
+    `If it is a server, run \`${cli} service update --force ${Name}\` on a manager. ` +
+    `If the task must not run again, run \`${cli} service update --detach --label-add ${oneOffLabel}=true ${Name}\``
+  );
 }
 
 /**

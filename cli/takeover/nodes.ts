@@ -38,7 +38,9 @@ export function describeLostNodes(nodes: readonly Node[]): readonly string[] {
 export async function describeStalledManagers(members: readonly Member[]): Promise<readonly string[]> {
   const managers = members.filter(({ isManager }) => isManager);
   // The checks for lost nodes report a host that cannot be reached.
-  const ports = await Promise.all(managers.map(({ host }) => host.run(scripts.checkGossipPort, []).catch(getCliMessage)));
+  const ports = await Promise.all(
+    managers.map(({ host }) => host.run(scripts.checkGossipPort, []).catch(getCliMessage)),
+  );
   return managers
     .filter((_, index) => ports[index]?.trim() === "closed")
     .map(

@@ -2,13 +2,13 @@ import { SkeinError } from "../../base/error.ts";
 import { isIpv4 } from "../../base/ip/address.ts";
 import { contains, parseAddress } from "../../base/ip/ipv4.ts";
 import { findSpecError } from "../../client/compose/convert/validate-spec.ts";
-import type { Network, SecretOrConfig, Service } from "../../model/api/responses.ts";
+import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
-import { listFinishedTasks } from "./history.ts";
+import { formatStoppedServerAdvice, isLikelyStoppedServer, listFinishedTasks } from "./history.ts";
 import { listVolumeNames } from "./moved-data.ts";
 import { describeLostNode } from "./nodes.ts";
 import { getScalingSteps } from "./scaling.ts";
@@ -201,7 +201,29 @@ function checkService(service: Service, { tasks, now }: Snapshot): readonly (str
     port !== undefined &&
       `the published port ${port.PublishedPort}/${port.Protocol} is reserved for Skein. Publish a different port`,
     describePlacementProblem(record),
+    hasStoppedServer(service, tasks) &&
+      `a task has exited, and its restart policy does not restart it. ${formatStoppedServerAdvice(spec, "docker")}`,
   ];
+}
+
+function listFinished({ ID, Spec }: Service, tasks: readonly Task[]): readonly Task[] {
+  const own = tasks.filter(({ ServiceID }) => ServiceID === ID);
+  return isJob(Spec) || Spec.Mode.Replicated?.Replicas === 0 ? [] : listFinishedTasks(Spec, own);
+}
+
+function hasStoppedServer(service: Service, tasks: readonly Task[]): boolean {
+  const { Spec } = service;
+  // A task that a forced update has not replaced is on a node that the service no longer uses.
+  return listFinished(service, tasks).some(
+    (task) => isLikelyStoppedServer(Spec, task) && (task.Spec.ForceUpdate ?? 0) === Spec.TaskTemplate.ForceUpdate,
+  );
+}
+
+function describeFinishedTasks(service: Service, tasks: readonly Task[]): string | undefined {
+  if (listFinished(service, tasks).length === 0 || hasStoppedServer(service, tasks)) return undefined;
+  const { Name, Mode } = service.Spec;
+  const change = Mode.Global === undefined ? "scales the service down" : "excludes its node with a constraint";
+  return `a one-off task has finished. The takeover ${change}, so that the task does not run again. If it is a stopped server, run \`docker service update --force ${Name}\` first`;
 }
 
 export function describePlacementProblem(record: ServiceRecord): string | undefined {
@@ -229,16 +251,11 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
       ? ["autolock is not copied. Turn it on with `skein swarm update --autolock`"]
       : []),
     ...standaloneContainerWarnings,
-    ...snapshot.services.flatMap(({ ID, Spec, UpdateStatus }) =>
-      withName(`service ${Spec.Name}`, [
-        UpdateStatus?.State.endsWith("paused") && "its update is paused. All tasks will start with the newest spec",
-        !isJob(Spec) &&
-          Spec.Mode.Replicated?.Replicas !== 0 &&
-          listFinishedTasks(
-            Spec,
-            snapshot.tasks.filter(({ ServiceID }) => ServiceID === ID),
-          ).length > 0 &&
-          "a one-off task has finished. The takeover scales the service down, so that the task does not run again",
+    ...snapshot.services.flatMap((service) =>
+      withName(`service ${service.Spec.Name}`, [
+        service.UpdateStatus?.State.endsWith("paused") &&
+          "its update is paused. All tasks will start with the newest spec",
+        describeFinishedTasks(service, snapshot.tasks),
       ]),
     ),
     ...services.flatMap(({ spec, running, failing = 0 }) =>

@@ -2,7 +2,7 @@ import { CliError } from "../../client/error.ts";
 import type { Service, Task } from "../../model/api/responses.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
-import { getSlot, mayBeStoppedServer } from "./history.ts";
+import { formatStoppedServerAdvice, getSlot, mayBeStoppedServer } from "./history.ts";
 import {
   getAppliedStep,
   getReplicas,
@@ -134,14 +134,8 @@ export function describeProgress(starting: StartingService, cli: string): string
   const startedTasks = [...tasks.filter(isRunning), ...listAcceptedExits(starting)];
   const [started, expected] = [countSlots(startedTasks), countExpectedTasks(starting)];
   const wantedTasks = tasks.filter((task) => task.DesiredState === "running" && !hasExited(task));
-  if (mayBeStoppedServer(service.Spec) && completed.length > 0 && countSlots(wantedTasks) < expected) {
-    const { Name, Mode } = service.Spec;
-    const skip = Mode.Replicated === undefined ? `rm ${Name}` : `scale --detach ${Name}=${started}`;
-    return (
-      `a task has exited with code 0, and its restart policy does not restart it. Run \`${cli} service update --force ${Name}\` ` +
-      `on a manager, or \`${cli} service ${skip}\` if it was a one-off task`
-    );
-  }
+  if (mayBeStoppedServer(service.Spec) && completed.length > 0 && countSlots(wantedTasks) < expected)
+    return `a task has exited with code 0, and its restart policy does not restart it. ${formatStoppedServerAdvice(service.Spec, cli)}`;
   if (started < expected) {
     const error = tasks.toSorted((a, b) => a.CreatedAt.localeCompare(b.CreatedAt)).findLast(({ Status }) => Status.Err)
       ?.Status.Err;

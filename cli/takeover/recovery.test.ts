@@ -53,7 +53,9 @@ async function expectSuccess(world: FakeTakeover, command: "start" | "back", exp
   const output = await world.run(command);
   expect(output).toMatch(/services are running in \w+\.$/);
   expect(world.listContainers(), output).toEqual(expected.map((task) => `${targets[command]} ${task}`));
-  expect(JSON.stringify(world.clusters[targets[command]].services)).not.toMatch(/skein-takeover|node\.id|take-ports/);
+  expect(JSON.stringify(world.clusters[targets[command]].services)).not.toMatch(
+    /skein-takeover(?!\.(one-off|finished))|node\.id|take-ports/,
+  );
   return output;
 }
 
@@ -212,6 +214,10 @@ function forceUpdate(spec: ServiceSpec): ServiceSpec {
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 1 } };
 }
 
+function confirmOneOff(spec: ServiceSpec): ServiceSpec {
+  return { ...spec, Labels: { ...spec.Labels, "skein-takeover.one-off": "true" } };
+}
+
 describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (command) => {
   /** Deploys `web` and `app`. After the switch, each task of `app` exits. Returns the IDs of those tasks. */
   async function deployExitingApp(world: FakeTakeover, app: ServiceSpec, State: string, afterMs: number) {
@@ -279,13 +285,21 @@ describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (comma
     expect(await world.run(command)).toMatch(/service app has exited with code 0(.*\n)+.*are running in \w+\.$/);
   });
 
-  it("does not rerun a task that has completed", async () => {
-    const world = new FakeTakeover();
-    const app = createSpec("app", 1, { RestartPolicy: { Condition: "none" } }, "data");
-    const appTasks = await deployExitingApp(world, app, "complete", 2_000);
-    expect(await expectSuccess(world, command, ["web m1"])).toContain("service app has exited with code 0");
-    expect(appTasks.size).toBe(1);
-  });
+  it.each(["none", "on-failure"] as const)(
+    "never reruns a completed task that the user has confirmed as a one-off task (condition %s)",
+    async (Condition) => {
+      const world = new FakeTakeover();
+      const app = createSpec("app", 1, { RestartPolicy: { Condition } }, "data");
+      const appTasks = await deployExitingApp(world, app, "complete", 2_000);
+      world.onLog = (line) => {
+        if (line.includes("--label-add skein-takeover.one-off=true app`"))
+          world.clusters[targets[command]].update("app", confirmOneOff);
+      };
+      expect(await expectSuccess(world, command, ["web m1"])).toContain("service app has exited with code 0");
+      await expectSuccess(world, command === "start" ? "back" : "start", ["web m1"]);
+      expect(appTasks.size).toBe(1);
+    },
+  );
 
   it("monitors a stopped server again after the user has restarted it", async () => {
     const world = new FakeTakeover();
@@ -299,24 +313,25 @@ describe.each(["start", "back"] as const)("takeover %s, when tasks exit", (comma
     expect(await expectSuccess(world, command, ["app m1", "web m1"])).not.toContain("Warning: a task of service app");
   });
 
-  it.each(["update --force app", "scale --detach app=0", "the other command"])(
-    "fails if a task with the condition on-failure has exited with code 0, and recovers with %s",
-    async (advice) => {
-      const world = new FakeTakeover();
-      const app = createSpec("app", 1, { RestartPolicy: { Condition: "on-failure" } }, "data");
-      const appTasks = await deployExitingApp(world, app, "complete", 2_000);
-      const output = await world.run(command);
-      expect(output).toMatch(/app: a task has exited with code 0(.*\n)+failed$/);
-      expect(appTasks.size).toBe(1);
-      world.onTick = () => undefined;
-      if (advice === "the other command")
-        return void (await expectSuccess(world, command === "start" ? "back" : "start", ["app m1", "web m1"]));
-      expect(output).toContain(`\`${command === "start" ? "skein" : "docker"} service ${advice}\``);
-      const isOneOff = advice.startsWith("scale");
-      world.clusters[targets[command]].update("app", isOneOff ? scale(0) : forceUpdate);
-      await expectSuccess(world, command, isOneOff ? ["web m1"] : ["app m1", "web m1"]);
-    },
-  );
+  it.each(
+    (["none", "on-failure"] as const).flatMap((Condition) =>
+      ["a forced update", "scaling to 0", "the other command"].map((advice) => [Condition, advice] as const),
+    ),
+  )("fails if a task with the condition %s has exited with code 0, and recovers with %s", async (Condition, advice) => {
+    const world = new FakeTakeover();
+    const app = createSpec("app", 1, { RestartPolicy: { Condition } }, "data");
+    const appTasks = await deployExitingApp(world, app, "complete", 2_000);
+    const output = await world.run(command);
+    expect(output).toMatch(/app: a task has exited with code 0(.*\n)+failed$/);
+    expect(appTasks.size).toBe(1);
+    world.onTick = () => undefined;
+    if (advice === "the other command")
+      return void (await expectSuccess(world, command === "start" ? "back" : "start", ["app m1", "web m1"]));
+    expect(output).toContain(`\`${command === "start" ? "skein" : "docker"} service update --force app\``);
+    const isOneOff = advice === "scaling to 0";
+    world.clusters[targets[command]].update("app", isOneOff ? scale(0) : forceUpdate);
+    await expectSuccess(world, command, isOneOff ? ["web m1"] : ["app m1", "web m1"]);
+  });
 });
 
 describe.each([undefined, "data"])("a crash loop in Swarm (volume: %s)", (volume) => {
@@ -357,7 +372,9 @@ describe.each(["start", "back"] as const)("takeover %s, with a one-off task", (c
     if (command === "back") await world.run("start");
     const source = world.clusters[command === "start" ? "Swarm" : "Skein"];
     const finish = (): void => {
-      for (const { hostname, Status } of source.listRunning()) if (hostname === hosts[0]) Status.State = State;
+      const Timestamp = new Date(world.now).toISOString();
+      for (const { hostname, Status } of source.listRunning())
+        if (hostname === hosts[0]) Object.assign(Status, { State, Timestamp });
     };
     return { world, finish };
   }
@@ -384,6 +401,10 @@ describe.each(["start", "back"] as const)("takeover %s, with a one-off task", (c
           world.onTick = () => expect(world.listContainers().join()).not.toContain("once w1");
           await world.run(command);
           world.onWrite = () => undefined;
+          // If `back` has stopped nothing yet, `start` monitors the task that has exited in Skein.
+          world.onLog = (line) => {
+            if (command === "back" && line.includes("one-off=true")) world.clusters.Skein.update("once", confirmOneOff);
+          };
           expect(await world.run(next)).toMatch(/services are running in \w+\.$/);
           world.wait(5);
           expect(world.listContainers()).toEqual(remaining.map((host) => `${targets[next]} once ${host}`));
@@ -404,6 +425,62 @@ describe.each(["start", "back"] as const)("takeover %s, with a one-off task", (c
     const { world, finish } = await createFinishedWorld(spec, ["w1"], "failed");
     finish();
     await expectSuccess(world, command, command === "back" ? ["once w1"] : []);
+  });
+
+  it.each(["complete", "failed"])("restarts a server whose task is %s after the checks", async (State) => {
+    const spec = createSpec("once", 1, { RestartPolicy: { Condition: "none" } });
+    const { world, finish } = await createFinishedWorld(spec, ["w1"], State);
+    world.wait(600);
+    world.onLog = (line) => line.includes("Stopping the services") && finish();
+    await expectSuccess(world, command, ["once w1"]);
+  });
+});
+
+describe.each(["none", "on-failure"] as const)("a server that has exited in Swarm (condition %s)", (Condition) => {
+  it.each([
+    [forceUpdate, ["db m1"]],
+    [confirmOneOff, []],
+  ] as const)("blocks start until the user applies %o", async (change, expected) => {
+    const world = new FakeTakeover();
+    const { Swarm } = world.clusters;
+    world.deploy(createSpec("db", 1, { RestartPolicy: { Condition } }, "db"), ["m1"]);
+    world.wait(600);
+    for (const task of Swarm.tasks) task.Status = { State: "complete", Timestamp: new Date(world.now).toISOString() };
+    expect(await world.run("start")).toMatch(/service db: a task has exited.*update --force db.*one-off=true db/);
+    expect(Swarm.find("db").Spec.Mode.Replicated?.Replicas).toBe(1);
+    Swarm.update("db", change);
+    world.wait(3);
+    await expectSuccess(world, "start", expected);
+  });
+});
+
+it("names the constraint in the plan for a finished task of a global service", async () => {
+  const world = new FakeTakeover();
+  world.deploy(createSpec("once", "global", { RestartPolicy: { Condition: "none" } }));
+  for (const task of world.clusters.Swarm.tasks) task.Status = { State: "complete" };
+  expect(await world.run("start")).toMatch(/Plan: service once: .* excludes its node with a constraint/);
+});
+
+describe("a Swarm manager whose networking has stopped", () => {
+  it("keeps back from succeeding until Docker Engine has restarted", async () => {
+    const { world } = createWorld();
+    await world.run("start");
+    world.isGossipPortClosed = true;
+    expect(await world.run("back")).toMatch(/timed out .*`systemctl restart docker` on m1(.*\n)+failed$/);
+    world.isGossipPortClosed = false;
+    await expectSuccess(world, "back");
+  });
+
+  it("is named while start waits for a task to stop", async () => {
+    const { world } = createWorld();
+    const { Swarm } = world.clusters;
+    const { tick } = Swarm;
+    world.onLog = (line) => {
+      if (line.includes("Stopping the services")) world.isGossipPortClosed = true;
+      if (line.includes("`systemctl restart docker` on m1")) world.isGossipPortClosed = false;
+    };
+    Swarm.tick = (run) => (world.isGossipPortClosed ? undefined : tick.call(Swarm, run));
+    await expectSuccess(world, "start");
   });
 });
 

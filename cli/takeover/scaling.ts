@@ -1,5 +1,6 @@
 import { omit } from "../../base/collections.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
+import { withFinishedLabel } from "../../model/service/finished-tasks.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { inferAppliedStep } from "./compat/scaling-step.ts";
 import {
@@ -66,13 +67,14 @@ export function dropFinishedSlot(record: ServiceRecord, { id, slot, nodeId }: Fi
   const index = entries.findIndex((entry) => (key === undefined ? entry[1] === nodeId : entry[0] === key));
   if (index === -1 && Replicated !== undefined) return record;
   const kept = entries.filter((_, at) => (Replicated && hasPerSlotVolume(spec) ? at < index : at !== index));
-  const Placement = { ...spec.TaskTemplate.Placement, Constraints: [...getConstraints(spec), `node.id!=${nodeId}`] };
+  const Constraints = [...new Set([...getConstraints(spec), `node.id!=${nodeId}`])];
+  const reduced =
+    Replicated === undefined
+      ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: { ...spec.TaskTemplate.Placement, Constraints } } }
+      : withReplicas(spec, Math.max(0, (Replicated.Replicas ?? 0) - entries.length + kept.length));
   return {
     ...record,
-    spec:
-      Replicated === undefined
-        ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } }
-        : withReplicas(spec, Math.max(0, (Replicated.Replicas ?? 0) - entries.length + kept.length)),
+    spec: withFinishedLabel(spec, reduced),
     slots: Object.fromEntries(kept),
     running: Math.max(0, Math.min(record.running, kept.length + lost - failing)),
     finished: [...finished, id],

@@ -262,7 +262,7 @@ export async function reportResult(takeover: Takeover, orchestrator: Orchestrato
     const count = countSlots(running.filter(({ ServiceID }) => ServiceID === service?.ID));
     if (service === undefined) return `${record.spec.Name} was removed from ${orchestrator}`;
     if (count >= record.running - (record.spec.Mode.Global === undefined ? 0 : (record.lost ?? 0)))
-      return listExceptions(record);
+      return listExceptions(record, orchestrator);
     const cause =
       record.lost && isTiedToData(record)
         ? ". It was scaled down, because a node with its data has left the Swarm. Restore the data before you scale it up"
@@ -286,7 +286,9 @@ export async function reportResult(takeover: Takeover, orchestrator: Orchestrato
 }
 
 /** Describes the tasks that the takeover has not waited for. */
-function listExceptions({ spec, failing, finished }: ServiceRecord): readonly string[] {
+function listExceptions({ spec, failing, finished }: ServiceRecord, orchestrator: Orchestrator): readonly string[] {
+  const undo = spec.Mode.Replicated === undefined ? "remove the constraint" : "scale the service up";
+  const deploy = orchestrator === "Skein" ? "deploy a change to the service" : "deploy its stack";
   const change =
     spec.Mode.Replicated === undefined
       ? "has a constraint that excludes each node with"
@@ -295,7 +297,9 @@ function listExceptions({ spec, failing, finished }: ServiceRecord): readonly st
     ...(failing
       ? [`${spec.Name} had tasks that kept exiting before the takeover, and those tasks were not checked`]
       : []),
-    ...(finished ? [`${spec.Name} ${change} a finished one-off task. The next deployment runs that task again`] : []),
+    ...(finished
+      ? [`${spec.Name} ${change} a finished one-off task. To run that task again, ${undo}, or ${deploy}`]
+      : []),
   ];
 }
 

@@ -9,7 +9,7 @@ import { scripts } from "./scripts.ts";
 import { readSnapshot, type Snapshot, secretReaderName } from "./snapshot.ts";
 import { removeTemporarySettings, startServices } from "./start-services.ts";
 import { hashJson } from "./state.ts";
-import { isSkeinActive, isSwarmPaused, stopSkein, stopSwarm, waitUntilStopped } from "./switch.ts";
+import { dropFinishedTasks, isSkeinActive, isSwarmPaused, stopSkein, stopSwarm, waitUntilStopped } from "./switch.ts";
 import { type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
 
 /** Moves the services to Skein from any phase before "skein". The preparation ends with `saveSwarmState`. */
@@ -53,7 +53,9 @@ export async function saveSwarmState(
   const problems = [...plan.problems, ...(await checkSkeinNodes(takeover))];
   if (problems.length > 0) throw new CliError(problems.join("\n"));
   await abandonUnusedCopies(takeover, plan);
-  await takeover.save({ phase: "starting", services: plan.services });
+  // The plan has rejected the finished tasks that are likely to be stopped servers.
+  const services = dropFinishedTasks(takeover, plan.services, snapshot, () => true);
+  await takeover.save({ phase: "starting", services });
 }
 
 /**

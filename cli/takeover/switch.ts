@@ -6,10 +6,10 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitUntil } from "../machine/session.ts";
-import { getSlot, listFinishedTasks, mayBeStoppedServer } from "./history.ts";
+import { getSlot, isLikelyStoppedServer, listFinishedTasks, mayBeStoppedServer } from "./history.ts";
 import { describeFailure, describeLostNodes, describeStalledManagers } from "./nodes.ts";
 import { dropFinishedSlot } from "./scaling.ts";
-import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
+import { getOrchestrator, getServiceName, listContainers, type Snapshot } from "./snapshot.ts";
 import {
   getPublishedPorts,
   isActive,
@@ -64,23 +64,38 @@ async function saveFinishedTasks(takeover: Takeover, source: Orchestrator): Prom
     api.get<readonly Service[]>("/services"),
     api.get<readonly Task[]>("/tasks"),
   ]);
-  const { state, members } = takeover;
-  const records = state.services.map((record) => {
+  const { state } = takeover;
+  // These tasks were running when the takeover began, so they must run again unless they have done their work.
+  const records = dropFinishedTasks(takeover, state.services, { services, tasks }, (spec, task) => {
+    const phase = spec.Labels?.[switchLabel];
+    if (task.Status.State !== "complete" || phase === "stopped") return false;
+    if (!mayBeStoppedServer(spec)) return true;
+    // Unlike "none", the condition "on-failure" allows a task to run more than once.
+    const isRepeatable = source === "Skein" && spec.TaskTemplate.RestartPolicy?.Condition === "on-failure";
+    return phase === undefined && !isRepeatable && !isLikelyStoppedServer(spec, task);
+  });
+  if (records.some((record, index) => record !== state.services[index])) await takeover.save({ services: records });
+}
+
+/** Removes the slots of the finished tasks that `isOneOff` selects. The services and tasks can be from either cluster. */
+export function dropFinishedTasks(
+  { state, members }: Takeover,
+  records: readonly ServiceRecord[],
+  { services, tasks }: Pick<Snapshot, "services" | "tasks">,
+  isOneOff: (spec: ServiceSpec, task: Task) => boolean,
+): readonly ServiceRecord[] {
+  return records.map((record) => {
     const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
-    const phase = service?.Spec.Labels?.[switchLabel];
-    if (service === undefined || isJob(record.spec) || phase === "stopped") return record;
-    // A task that ran before the switch must run again, unless it is certain that the task has done its work.
-    const isBeforeSwitch = source === "Swarm" && phase === undefined;
+    if (service === undefined || isJob(record.spec)) return record;
     const own = tasks.filter(({ ServiceID }) => ServiceID === service.ID);
     return listFinishedTasks(service.Spec, own)
-      .filter(({ Status }) => isBeforeSwitch || (Status.State === "complete" && !mayBeStoppedServer(service.Spec)))
+      .filter((task) => isOneOff(service.Spec, task))
       .map((task) => {
         const nodeId = members.find(({ id }) => state.ids[id] === task.NodeID)?.id ?? task.NodeID ?? "";
         return { id: task.ID, slot: `${getSlot(task)}`, nodeId };
       })
       .reduce(dropFinishedSlot, record);
   });
-  if (records.some((record, index) => record !== state.services[index])) await takeover.save({ services: records });
 }
 
 /** Whether Skein's nodes are active. This is true from `startServices` until `stopSkein` has paused all nodes. */

@@ -6,3 +6,9 @@ export const takeoverLabel = "skein.takeover";
 
 /** The service label that marks a spec as temporary while the service is switched to the other orchestrator. */
 export const switchLabel = "skein-takeover";
+
+/** Service label: with `true`, the user confirms that a task which has exited is a one-off task, and not a server. */
+export const oneOffLabel = `${switchLabel}.one-off`;
+
+/** The service label that records the slots which the takeover has removed. See `model/service/finished-tasks.ts`. */
+export const finishedLabel = `${switchLabel}.finished`;

@@ -7,6 +7,7 @@ import { getCliMessage } from "../../machine/session.ts";
 import { describeLostNodes } from "../nodes.ts";
 import { createPlan } from "../plan.ts";
 import { checkFinish } from "../preflight.ts";
+import { scripts } from "../scripts.ts";
 import { toStoppedSkeinSpec, translateSpec } from "../specs.ts";
 import { reportResult } from "../start-services.ts";
 import type { TakeoverState } from "../state.ts";
@@ -40,6 +41,7 @@ export class FakeTakeover {
   findFailure: (spec: ServiceSpec, hostname: string) => string | undefined = () => undefined;
   /** Called after every second. */
   onTick: () => void = () => undefined;
+  isGossipPortClosed = false;
   timeoutMs = 30_000;
   monitorMs = 5_000;
   now = 0;
@@ -144,7 +146,7 @@ export class FakeTakeover {
       const host: Host = {
         address: { host: hostname },
         name: hostname,
-        run: async () => "",
+        run: async (script) => (script === scripts.checkGossipPort && this.isGossipPortClosed ? "closed\n" : ""),
         disconnect: () => undefined,
       };
       const engine = this.#createApi(() => this.#inspectEngine(hostname));

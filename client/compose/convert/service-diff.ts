@@ -3,6 +3,7 @@ import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { isSameSpec, isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
+import { keepFinishedTasks } from "../../../model/service/finished-tasks.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges } from "../../../model/service/spec-change.ts";
@@ -31,7 +32,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
       `cannot change the mode of service ${requestedSpec.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
     );
   }
-  const after = mode.kind === "replicated" ? withDefaultReplicaCount(requestedSpec, before) : requestedSpec;
+  const scaled = mode.kind === "replicated" ? withDefaultReplicaCount(requestedSpec, before) : requestedSpec;
+  const after = keepFinishedTasks(before, scaled);
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = requiresRestart(before, after) ? "restart" : "change";
   const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));

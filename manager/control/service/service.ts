@@ -16,6 +16,7 @@ import {
   keepEquivalentContainerSettings,
   producesSameTasks,
 } from "../../../model/service/canonical-spec.ts";
+import { keepFinishedTasks } from "../../../model/service/finished-tasks.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../model/service/registry-auth.ts";
 import {
   createRevision,
@@ -140,8 +141,9 @@ function replaceSpec(
 ): CommandResult {
   const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
+  const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
   const { spec: requested, ...scale } = applyRequestedReplicas(
-    withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
+    tolerateInvalidSpec(() => keepFinishedTasks(service.spec, resolved), resolved),
     service,
   );
   const isDeploy = isFromComposeFile(draft, command.spec);

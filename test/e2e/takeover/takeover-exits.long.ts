@@ -6,6 +6,7 @@ import { createService, SwarmLab } from "./swarm-lab.ts";
 /* Moves services whose tasks exit after the switch. A task exits only if its file in /srv existed when it started. */
 
 const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeox", { managers: 1, workers: 0 });
+const deploy = "stack deploy --resolve-image never -c /root/app.json app";
 
 function countRuns(name: string): Promise<number> {
   return lab.sh("m1", `wc -l </var/lib/docker/volumes/app_${name}/_data/runs`).then(Number);
@@ -30,7 +31,7 @@ beforeAll(async () => {
   };
   const volumes = Object.fromEntries(Object.keys(services).map((name) => [name, {}]));
   const stack = { version: "3.8", services, volumes };
-  await lab.sh("m1", "docker stack deploy --resolve-image never -c - app", JSON.stringify(stack));
+  await lab.sh("m1", `cat >/root/app.json && docker ${deploy}`, JSON.stringify(stack));
   await until({ what: "the tasks to run", timeoutMs: 120_000, everyMs: 1_000 }, async () => {
     const replicas = await lab.sh("m1", "docker service ls --format '{{.Name}} {{.Replicas}}'");
     return (
@@ -48,6 +49,7 @@ it.each(["start", "back"])(
     expect(failure).toMatchObject({ code: 1, output: expect.stringMatching(/timed out waiting .*app_crash/) });
     if (name === "start") expect(failure.output).toContain("service app_loop: its tasks keep exiting in Swarm");
     await lab.sh("m1", "rm /srv/crash");
+    if (name === "start") await lab.sh("m1", /`([^`]+one-off=true app_once)`/.exec(failure.output)?.[1] ?? "false");
     const { code, output } = await runLogged(lab, `${name} bob@m1`);
     expect(code, output).toBe(0);
     expect(output).toContain("service app_batch has exited with code 0");
@@ -69,4 +71,12 @@ it("restarts a service whose attempts each fail after ten seconds, with the defa
   expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining("Restarting service app_late") });
   expect(await lab.sh("m1", "skein service ls --format '{{.Name}} {{.Replicas}}'")).toContain("app_late 1/1");
   expect([await countRuns("once"), await countRuns("done")]).toEqual([2, 1]);
+});
+
+it("starts no task, finished or not, when the unchanged stack is deployed", async () => {
+  const listTasks = () => lab.sh("m1", "skein service ps --quiet app_once app_done app_late");
+  const before = await listTasks();
+  await lab.sh("m1", `docker -H unix:///run/skein/skein.sock ${deploy} && skein ${deploy} --detach`);
+  expect(await lab.sh("m1", "skein service ls --format '{{.Name}} {{.Replicas}}'")).toMatch(/done 0\/0.*once 0\/0/s);
+  expect(await listTasks()).toBe(before);
 });
