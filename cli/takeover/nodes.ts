@@ -32,7 +32,7 @@ export function describeLostNodes(nodes: readonly Node[]): readonly string[] {
 }
 
 /**
- * Returns the advice for each manager whose networking agent has stopped. `docker swarm init --force-new-cluster` stops
+ * Returns the advice for each manager whose networking agent has stopped. `docker swarm init --force-new-cluster` can stop
  * that agent until the engine restarts (moby/moby#36860). The node stays ready, but its tasks neither start nor stop.
  */
 export async function describeStalledManagers(members: readonly Member[]): Promise<readonly string[]> {
@@ -45,7 +45,7 @@ export async function describeStalledManagers(members: readonly Member[]): Promi
     .filter((_, index) => ports[index]?.trim() === "closed")
     .map(
       ({ hostname }) =>
-        `node ${hostname}: Swarm's networking has stopped (port 7946 is closed), which happens after --force-new-cluster. ` +
+        `node ${hostname}: Swarm's networking has stopped (port 7946 is closed), which can happen after --force-new-cluster. ` +
         `Run \`systemctl restart docker\` on ${hostname}. This also restarts the tasks on that node`,
     );
 }

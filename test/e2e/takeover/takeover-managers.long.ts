@@ -74,6 +74,15 @@ async function complete(command: string): Promise<string> {
   return outputs;
 }
 
+/** The fault is a race in Docker Engine, which about every second `--force-new-cluster` loses. */
+async function stallSwarmNetworking(): Promise<void> {
+  await until({ what: "the gossip port to stay closed", timeoutMs: 180_000, everyMs: 6_000 }, async () => {
+    if ((await lab.sh("m2", "ss -Hltn 'sport = :7946'")) === "") return true;
+    await lab.sh("m2", `docker swarm init --force-new-cluster --advertise-addr ${lab.plan("m2").address}`);
+    return false;
+  });
+}
+
 it("continues `start` through another manager after the loss of the manager that has the state file", async () => {
   expect(await runWithLoss("start bob@m1", "Starting the services", "m1")).toMatch(/specify another (Swarm )?manager/);
   const output = await complete("start");
@@ -95,9 +104,7 @@ it("continues with `start` when --force-new-cluster has stopped Swarm's networki
     if (/^Waiting for the services to start.*systemctl restart docker/.test(text)) kill("SIGINT");
     if (!isStep(text, "Checking that the containers")) return;
     kill("SIGSTOP");
-    recovery = lab
-      .sh("m2", `docker swarm init --force-new-cluster --advertise-addr ${lab.plan("m2").address}`)
-      .finally(() => kill("SIGCONT"));
+    recovery = stallSwarmNetworking().finally(() => kill("SIGCONT"));
   });
   await recovery;
   expect(code, output).not.toBe(0);
