@@ -45,11 +45,16 @@ it.each(["start", "back"])(
   "`takeover %s` waits for a new crash loop, and runs no finished task again",
   async (name) => {
     await lab.sh("m1", "touch /srv/crash /srv/batch /srv/once");
-    const failure = await runLogged(lab, `${name} --timeout 30s bob@m1`);
+    let confirmation: Promise<unknown> | undefined;
+    const failure = await runLogged(lab, `${name} --timeout 30s bob@m1`, (line) => {
+      const advice = /`([^`]+one-off=true app_once)`/.exec(line)?.[1];
+      if (advice !== undefined) confirmation ??= lab.sh("m1", advice);
+    });
+    await confirmation;
+    expect(confirmation !== undefined).toBe(name === "start");
     expect(failure).toMatchObject({ code: 1, output: expect.stringMatching(/timed out waiting .*app_crash/) });
     if (name === "start") expect(failure.output).toContain("service app_loop: its tasks keep exiting in Swarm");
     await lab.sh("m1", "rm /srv/crash");
-    if (name === "start") await lab.sh("m1", /`([^`]+one-off=true app_once)`/.exec(failure.output)?.[1] ?? "false");
     const { code, output } = await runLogged(lab, `${name} bob@m1`);
     expect(code, output).toBe(0);
     expect(output).toContain("service app_batch has exited with code 0");
