@@ -91,10 +91,8 @@ test("prints lines that deploy as the equivalent routes", async () => {
 });
 
 test.each([
-  ["htpasswd", ["middlewares.m.basicauth.users=ann:hunter2"]],
   ["may be a credential", ["middlewares.m.headers.customrequestheaders.Authorization=hunter2"]],
   ["not defined in this file", []],
-  ["set forward-auth", ["middlewares.m.forwardauth.address=http://elsewhere/"]],
   ["not a list of addresses", ["middlewares.m.ipallowlist.sourcerange=office"]],
   ["no equivalent of addprefix", ["middlewares.m.addprefix.prefix=/a"]],
   ["allowedhosts is not converted", ["middlewares.m.headers.allowedhosts=a"]],
@@ -134,4 +132,31 @@ test.each([
   });
   expect([keys["forward-auth"], keys["maintenance"]]).toEqual(["shop_sso/verify", maintenance]);
   expect(hints.includes("the middleware r of the authentication service")).toBe(maintenance !== undefined);
+});
+
+test.each([
+  ["basicauth.users=ann:hunter2", "auth: secret:http_users", 'undefined secret "http_users"'],
+  ["forwardauth.address=http://sso.test/verify", "forward-auth: AUTH_SERVICE/verify", "AUTH_SERVICE does not exist"],
+])("prints a route that cannot be deployed without a replacement for %s", async (setting, line, error) => {
+  const services = { web: [host, port, "routers.web.middlewares=m", `middlewares.m.${setting}`] };
+  const { stderr: hints } = await deploy(services);
+  expect(hints).toContain(line);
+  expect(hints).not.toContain("hunter2");
+  const outcome = await deploy(services, hints.replace(/ +maintenance: true\n/, ""));
+  expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
+});
+
+test("converts forwardAuth if the authentication service already has a route", async () => {
+  const web = [host, port, "routers.web.middlewares=m", "middlewares.m.forwardauth.address=http://sso:4180/verify"];
+  const routes = "service sso has Traefik\n    x-skein: { http: { host: sso.test, port: 4180 } }\n";
+  const { stderr } = await deploy({ web, sso: [] }, routes);
+  expect(stderr).toContain("forward-auth: sso/verify");
+  expect(stderr).not.toContain("maintenance");
+});
+
+test("suggests maintenance mode for a route that would get the requests of another service's protected router", async () => {
+  const admin = ["routers.a.rule=Host(`shop.test`) && Path(`/admin`)", "routers.a.middlewares=login@file"];
+  expect(
+    (await followHints({ web: [host, port], admin: [...admin, "routers.b.rule=Host(`b.test`)"] })).keys,
+  ).toMatchObject({ maintenance: "true" });
 });

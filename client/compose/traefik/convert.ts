@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../../../model/http/route.ts";
+import { httpLabelPrefix, isHttpLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import { findAuthRoute } from "../../../model/http/route-options.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { routeHeaderKeys, toSkeinLabels } from "../schema/skein-keys.ts";
@@ -40,9 +40,13 @@ export function convertTraefikLabels(stack: string, compose: Compose): readonly 
     .map(({ key, labels }) => ({ key, labels, routers: readRouters(labels, middlewares) }));
   const { candidates, displaced } = selectCandidates(services);
   const secureHosts = findSecureHosts(candidates);
-  const findAuthTarget = (address: string): AuthTarget | undefined => findAuthService(stack, candidates, address);
+  const findAuthTarget = (address: string): AuthTarget | undefined =>
+    findAuthService(stack, candidates, address) ?? findRoutedAuthService(stack, compose, address);
+  const lostRouters = services
+    .flatMap(({ routers }) => routers)
+    .filter((router) => router.middlewares.length > 0 && (isDropped(router) || displaced.has(router)));
   return services.map(({ key, labels, routers }) => {
-    const dropped = routers.filter(({ matches }) => matches === undefined || matches.some(isInvalidMatch));
+    const dropped = routers.filter(isDropped);
     const duplicates = routers.filter((router) => displaced.has(router));
     const notes = [
       ...labels.streamRouters.map((name) => `router ${name}: routes do not support TCP and UDP, so publish a port`),
@@ -57,17 +61,54 @@ export function convertTraefikLabels(stack: string, compose: Compose): readonly 
         const { router, hosts, path } = candidate;
         const tls = hosts.some((host) => secureHosts.has(host)) ? {} : { tls: "off" };
         const { keys, gaps } = convertRoute(candidate, { middlewares, path, findAuthTarget });
-        notes.push(...gaps);
+        const foreignGaps = lostRouters
+          .filter((lost) => !routers.includes(lost) && hosts.some((host) => mayMatch(lost, host)))
+          .map(
+            ({ name }) =>
+              `router ${name} of another service is not converted: this route would get its requests without its middlewares`,
+          );
+        notes.push(...gaps, ...foreignGaps);
         if (router.keys["port"] === undefined) notes.push(`router ${router.name}: the port is a guess, so check it`);
-        const maintenance = gaps.length > 0 || losesMiddlewares ? { maintenance: "true" } : {};
+        const maintenance = gaps.length + foreignGaps.length > 0 || losesMiddlewares ? { maintenance: "true" } : {};
         return { name: router.name, keys: { ...keys, ...tls, ...maintenance } };
       });
     return { key, labels: toLabels(routes), notes: [...new Set(notes)] };
   });
 }
 
+function isDropped({ matches }: Router): boolean {
+  return matches === undefined || matches.some(isInvalidMatch);
+}
+
+/** Only a rule that names other hosts, and nothing less specific, certainly does not match the host. */
+function mayMatch({ rule }: Router, host: string): boolean {
+  return rule.toLowerCase().includes(host) || !/Host\(/i.test(rule) || /HostRegexp|!|\|\|/i.test(rule);
+}
+
+function getLabels(service: Service): Readonly<Record<string, string>> {
+  return { ...toSkeinLabels(service["x-skein"]), ...service.deploy?.labels };
+}
+
 function hasRoutes(service: Service): boolean {
-  return Object.keys({ ...toSkeinLabels(service["x-skein"]), ...service.deploy?.labels }).some(isHttpLabel);
+  return Object.keys(getLabels(service)).some(isHttpLabel);
+}
+
+/** Finds an authentication service that already has its routes, as in a file that is converted step by step. */
+function findRoutedAuthService(stack: string, { services = {} }: Compose, address: string): AuthTarget | undefined {
+  const url = URL.parse(address);
+  if (url === null) return undefined;
+  const { hostname, port, pathname, search } = url;
+  const [key] =
+    Object.entries(services).find(([name, service]) => {
+      const route = findAuthRoute(parseStoredRoutes(getLabels(service)), {
+        serviceName: "",
+        path: pathname,
+        headers: [],
+      });
+      const isNamed = [name, `${stack}_${name}`].includes(hostname) && (port || defaultPort) === String(route?.port);
+      return isNamed || route?.hosts.includes(hostname) === true;
+    }) ?? [];
+  return key === undefined ? undefined : { value: `${key}${pathname}${search}`, bypassedMiddlewares: [] };
 }
 
 /** Gives each combination of host and path to one router, and lists the other routers that would behave differently. */

@@ -14,7 +14,12 @@ function formatHint({ key, labels, notes }: ConvertedService): string {
   if (Object.keys(labels).length === 0) return `${warning}:\n${notes.map((note) => `  ${note}\n`).join("")}`;
   const http = escapeDollars(exportRoutes(labels, ({ name }) => name));
   const isHeld = Object.keys(labels).some((label) => label.endsWith(".maintenance"));
-  const comments = [...notes, ...(isHeld ? ["Remove maintenance when you have resolved these differences."] : [])];
+  const comments = [
+    ...notes,
+    ...(isHeld
+      ? ["These differences may leave the route unprotected. Remove maintenance only when you have resolved them."]
+      : []),
+  ];
   const lines = [
     ...comments.map((comment) => `# ${comment.replace(/\s+/g, " ")}`),
     ...stringify({ "x-skein": { http } }, { lineWidth: 0 }).trimEnd().split("\n"),

@@ -55,13 +55,13 @@ type Header = readonly [name: string, value: string | undefined];
 type Converter = (settings: SettingsReader, context: MiddlewareContext) => RouteKeys | string;
 
 const maxChainDepth = 4;
+const unknownService = "AUTH_SERVICE";
 const harmlessForChecks = ["buffering", "compress", "headers", "redirectscheme", "retry"];
-const basicAuthHint = 'create a secret with "htpasswd -nB USER", and set auth: secret:NAME';
 const credentialHeaderPattern = /authorization|cookie|key|password|secret|token/i;
 
 const converters: ReadonlyMap<string, Converter> = new Map<string, Converter>([
-  ["basicauth", () => basicAuthHint],
-  ["digestauth", () => basicAuthHint],
+  ["basicauth", convertBasicAuth],
+  ["digestauth", convertBasicAuth],
   ["buffering", convertBuffering],
   ["compress", () => ({ compress: "true" })],
   ["errors", () => "set error-page: config:NAME, which covers the statuses 502, 503 and 504"],
@@ -107,6 +107,14 @@ function dropAll(settings: SettingsReader, prefix: string): RouteKeys {
   return {};
 }
 
+/** The hint must not print password hashes. A deploy rejects the route until the user has defined the secret. */
+function convertBasicAuth(settings: SettingsReader): RouteKeys {
+  for (const type of ["basicauth", "digestauth"])
+    for (const key of ["users", "usersfile", "realm"]) settings.take(`${type}.${key}`);
+  settings.differences.push('define the secret http_users, with a line from "htpasswd -nB USER" for each user');
+  return { auth: "secret:http_users" };
+}
+
 function convertRedirectScheme(settings: SettingsReader): RouteKeys | string {
   if (settings.take("redirectscheme.scheme") !== "https") return "routes redirect only to HTTPS";
   return dropAll(settings, "redirectscheme.");
@@ -141,9 +149,13 @@ function convertForwardAuth(
   settings: SettingsReader,
   { findAuthTarget, middlewares }: MiddlewareContext,
 ): RouteKeys | string {
-  const target = findAuthTarget(settings.take("forwardauth.address") ?? "");
-  if (target === undefined) return "give the authentication service a route, and set forward-auth: SERVICE/PATH";
-  for (const name of target.bypassedMiddlewares) {
+  const address = settings.take("forwardauth.address") ?? "";
+  const target = findAuthTarget(address);
+  if (target === undefined)
+    settings.differences.push(`give the authentication service a route, and replace ${unknownService} with its name`);
+  // A deploy rejects the placeholder, so the route cannot become public by accident.
+  const value = target?.value ?? `${unknownService}${URL.parse(address)?.pathname || "/"}`;
+  for (const name of target?.bypassedMiddlewares ?? []) {
     if (harmlessForChecks.includes(getMiddlewareType(middlewares.get(name)) ?? "")) continue;
     settings.differences.push(
       `the middleware ${name} of the authentication service will also apply to the check of every request, so give that service a separate route for the path of the checks`,
@@ -152,7 +164,7 @@ function convertForwardAuth(
   // The proxy always sets the X-Forwarded headers itself.
   settings.take("forwardauth.trustforwardheader");
   const headers = splitList(settings.take("forwardauth.authresponseheaders")).join();
-  return { "forward-auth": target.value, ...(headers !== "" && { "forward-auth-headers": headers }) };
+  return { "forward-auth": value, ...(headers !== "" && { "forward-auth-headers": headers }) };
 }
 
 function convertHeaders(settings: SettingsReader): RouteKeys | string {

@@ -5,6 +5,7 @@ import { parseRule, type RuleMatch } from "./rule.ts";
 /** A Traefik router, in the terms of a route. */
 export interface Router {
   readonly name: string;
+  readonly rule: string;
   /** Undefined if the rule has no equivalent. */
   readonly matches: readonly RuleMatch[] | undefined;
   readonly middlewares: readonly string[];
@@ -32,6 +33,7 @@ export function readRouters(labels: TraefikLabels, middlewares: ReadonlyMap<stri
     const target = readTarget(settings.get("service"), labels.services);
     return {
       name,
+      rule: settings.get("rule") ?? "",
       matches: parseRule(settings.get("rule") ?? ""),
       middlewares: names,
       isPlain: !hasTls && entryPoints.length > 0 && entryPoints.every((entry) => plainEntryPoint.test(entry)),
