@@ -14,10 +14,14 @@ export class ProxyReports {
   readonly nodes: readonly Node[];
   /** The nodes on which the proxy does not run. */
   readonly failedNodes: readonly Node[];
+  /** The nodes that are down or locked. Their proxies may still run, with the last configuration that they received. */
+  readonly staleNodes: readonly Node[];
   readonly #rejections: ReadonlyMap<string, readonly NodeRejection[]>;
 
   constructor(view: View) {
-    this.nodes = listIngressNodes(view).filter((node) => !isDownOrLocked(node));
+    const all = listIngressNodes(view);
+    this.nodes = all.filter((node) => !isDownOrLocked(node));
+    this.staleNodes = all.filter(isDownOrLocked);
     this.failedNodes = this.nodes.filter((node) => node.description?.proxy?.error !== undefined);
     const rejections = this.nodes.flatMap((node) =>
       (node.description?.proxy?.rejections ?? []).map((rejection) => ({ ...rejection, node })),

@@ -10,6 +10,7 @@ import { getRouteUrls } from "../../../../model/http/route-url.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
+import { formatHostnames } from "../../../../model/node/description.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import type { Task } from "../../../../model/task/task.ts";
@@ -33,6 +34,12 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
   const proxyProblems = checkProxies(reports, now).slice(0, maxProxyProblems);
+  const staleProblems =
+    reports.staleNodes.length === 0
+      ? []
+      : [
+          `Route changes do not reach nodes that are down or locked, whose proxies may still serve an earlier configuration: reconnect or remove ${formatHostnames(reports.staleNodes)}`,
+        ];
   const protectedServices = groupByAuthService(view.services());
   const usedByOtherStacks = view.hiddenAuth?.listUsedServices();
   return routedServices.flatMap((service) => {
@@ -75,7 +82,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
           isPending: isLoadingUsers || certificates.some(({ validity }) => validity === undefined),
           hasBackends: ready > 0,
           hasProblems:
-            problems.length > 0 ||
+            problems.length + staleProblems.length > 0 ||
             portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
         ...(isLoadingUsers && { IsLoadingUsers: true }),
@@ -96,6 +103,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
             (closed) => `A task of ${service.spec.Name} is not ready: ${describeClosedPorts(closed)}`,
           ),
           ...problems.map(({ title, cause }) => `${title}: ${cause}`),
+          ...staleProblems,
         ],
       };
     });
