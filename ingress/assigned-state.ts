@@ -4,6 +4,7 @@ import type { Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
 import { findAuthRoute } from "../model/http/route-options.ts";
+import { compareByProtection } from "../model/http/serving-route.ts";
 import type { Assignments } from "../model/task/assignment.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
 
@@ -29,7 +30,7 @@ export function buildProxyState(
   const firstHostsByRouteId = new Map<string, string | undefined>();
   const rejections: Rejection[] = [];
   const certificates = new Map<string, ProxyCertificate>();
-  const claimedHostPaths = new Set<string>();
+  const owners = findOwners(services);
   const serviceNamesByRouteId = new Map<string, string | undefined>();
   for (const service of services) {
     let lacksCertificate = false;
@@ -44,7 +45,7 @@ export function buildProxyState(
       const reason = findMissingFile(route, read, lacksCertificate);
       if (reason !== undefined) rejections.push({ kind: "route", id, reason });
       for (const proxyRoute of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
-        const hosts = claimHosts(proxyRoute, claimedHostPaths);
+        const hosts = proxyRoute.hosts.filter((host) => owners.get(host + route.path.toLowerCase()) === id);
         if (hosts.length < proxyRoute.hosts.length)
           rejections.push({ kind: "route", id, reason: duplicateRouteReason });
         routes.push({ ...proxyRoute, hosts });
@@ -112,13 +113,21 @@ function compareByAge(left: RoutesItem, right: RoutesItem): number {
 }
 
 /**
- * Returns the hosts that this route may serve, and records them in `claimedHostPaths`. A host is left out if an earlier
- * route already serves the same host and path.
+ * Returns the ID of the route that serves each host and path. During a deploy, two services can have the same URL. A protected
+ * route then wins over a public route, and otherwise the route of the older service wins.
  */
-function claimHosts({ hosts, path }: ProxyRoute, claimedHostPaths: Set<string>): readonly string[] {
-  const unclaimedHosts = hosts.filter((host) => !claimedHostPaths.has(host + path.toLowerCase()));
-  for (const host of unclaimedHosts) claimedHostPaths.add(host + path.toLowerCase());
-  return unclaimedHosts;
+function findOwners(servicesByAge: readonly RoutesItem[]): ReadonlyMap<string, string> {
+  const owners = new Map<string, string>();
+  const all = servicesByAge.flatMap(({ serviceId, routes }) =>
+    routes.map((route) => ({ serviceId, route, rules: { ...route, allow: getAllowList(route) } })),
+  );
+  for (const { serviceId, route } of all.sort((left, right) => compareByProtection(left.rules, right.rules))) {
+    for (const host of [...route.hosts, ...route.redirectFrom]) {
+      const url = host + route.path.toLowerCase();
+      if (!owners.has(url)) owners.set(url, getRouteId(serviceId, route));
+    }
+  }
+  return owners;
 }
 
 function findMissingFile(

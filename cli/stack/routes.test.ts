@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { getCompletions } from "../../client/compose/schema/completion.ts";
+import { inspectUrl } from "../../manager/features/ingress/api/inspect.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -387,3 +388,67 @@ test.each([
     expect((await deploy(createStack(createService(name, privateRoute)), "--prune")).exitCode).toBe(0);
   },
 );
+
+test("reserves a new protected path before it creates a public route that the path's service depends on", async () => {
+  const file = createSplitStack("intranet", "depends_on: [web], ");
+  const { exitCode, stdout, stderr } = await deployAndWait(file);
+  expect([exitCode, stderr.includes("reserved"), stdout.match(/^\w+ing service .*/gm)]).toEqual([
+    0,
+    false,
+    [
+      "Creating service shop_intranet-skein-reserved",
+      "Creating service shop_web",
+      "Creating service shop_intranet",
+      "Removing service shop_intranet-skein-reserved",
+    ],
+  ]);
+  expect((await deploy(file)).stdout).not.toContain("reserved");
+});
+
+test("keeps a reservation after a failed deploy, until a deploy creates the protected route", async () => {
+  const broken = createSplitStack("intranet").replace("allow:", "forward-auth: missing/, allow:");
+  for (const flags of [[], ["--prune"]]) {
+    expect((await deploy(broken, ...flags)).exitCode).toBe(1);
+    expect(listServices()).toEqual(["shop_intranet-skein-reserved", "shop_web"]);
+  }
+  await deploy(createSplitStack("intranet"));
+  expect(listServices()).toEqual(["shop_intranet", "shop_web"]);
+});
+
+test.each([
+  ["shop_web", "in use by service shop_intranet"],
+  ["shop_intranet", "a.test/admin would move to a service that lacks its access restrictions"],
+])("rejects a rollback of %s after a path has moved, with advice that works", async (name, cause) => {
+  const earlier = createStack(
+    createService("web", `${publicRoute}, admin: { ${adminRoute} }`),
+    "intranet: { image: shop }",
+  );
+  await deploy(earlier);
+  await deploy(createSplitStack("intranet").replaceAll("image: shop", "image: shop:2"));
+  const { exitCode, stderr } = await run("service", "rollback", "-d", name);
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(`${cause}.*deploy the earlier compose file`)]);
+  const command = /run: skein (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
+  expect((await run(...command, "-d", "--no-resolve-image")).exitCode).toBe(0);
+  expect(cluster.world.state.serviceByName(name)?.spec.TaskTemplate.ContainerSpec.Image).toBe("shop:latest");
+  expect((await deploy(earlier)).exitCode).toBe(0);
+});
+
+test("warns if a deploy leaves a protected path to a public route", async () => {
+  await deploy(combinedStack);
+  expect((await deploy(createStack(createService("web", publicRoute)))).stderr).toContain("now serves a.test/admin");
+});
+
+test("removes a stack's public route before the protected path within it", async () => {
+  await deploy(createSplitStack("intranet"));
+  const { stdout } = await run("stack", "rm", "shop");
+  expect(listSteps(stdout)).toEqual(["Removing service shop_web", "Removing service shop_intranet"]);
+});
+
+test.each([
+  ["allow: 10.0.0.0/8", "shop_site"],
+  ["compress: true", "shop_web"],
+])("selects between an orphan's public route and a newer route with %s", async (key, service) => {
+  await deploy(createStack(createService("web", publicRoute)));
+  await deploy(createStack(createService("site", `${publicRoute}, ${key}`)));
+  expect(inspectUrl(cluster.world.state, "http://a.test", cluster.world.now).Route?.ServiceName).toBe(service);
+});

@@ -71,6 +71,16 @@ export class Cluster {
     for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
   }
 
+  /** Prevents tasks from starting until `runTasks` is called. */
+  pauseTasks(): void {
+    this.#autoStartsTasks = false;
+  }
+
+  /** Calls the listener after each command that the API submits. */
+  onChange(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
   /** Runs one command in the syntax of the planner's scenario files. */
   play(command: string): void {
     this.#script.run(command);
@@ -78,7 +88,7 @@ export class Cluster {
 
   /** Prevents tasks from starting until `runTasks` is called. Resolves when the named service exists. */
   async pauseUntilServiceExists(service: string): Promise<void> {
-    this.#autoStartsTasks = false;
+    this.pauseTasks();
     while (this.world.state.serviceByName(service) === undefined) {
       await new Promise<void>((resolve) => {
         this.#onChange = resolve;

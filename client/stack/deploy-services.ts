@@ -1,4 +1,5 @@
 import type { Service, ServiceCreateResponse, Task } from "../../model/api/responses.ts";
+import { isReservation } from "../../model/http/reservation.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { type PinnedImage, pinImage, withImage } from "../api/image.ts";
@@ -20,7 +21,9 @@ import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { withTag } from "../text/image.ts";
 import { withAuthDependencies } from "./forward-auth.ts";
-import { withHandoverDependencies } from "./route-handover.ts";
+import { removeIfExists } from "./remove.ts";
+import { requireFirstSteps, withHandoverDependencies } from "./route-handover.ts";
+import { listReservations } from "./route-reservations.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 
 /** The progress of a deploy. */
@@ -63,16 +66,19 @@ export async function deployServices(
   const existingServices = new Map(
     (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
   );
-  const handovers = listHandovers(
-    stack,
-    deployment.compose,
-    [...existingServices.values()].map(({ Spec }) => Spec),
-  );
+  const existingSpecs = [...existingServices.values()].map(({ Spec }) => Spec);
+  const handovers = listHandovers(stack, deployment.compose, existingSpecs);
   const ordered = withHandoverDependencies(stack, deployment.compose.services ?? {}, handovers);
   const services = withAuthDependencies(
     { stack, compose: { ...deployment.compose, services: ordered } },
     existingServices,
   );
+  const allSpecs = [...specs.values()];
+  const reservations = listReservations(allSpecs, existingSpecs);
+  for (const spec of reservations) {
+    const unresolved = { ...deployment, options: { ...options, "resolve-image": "never" } };
+    await deployService(context, existingServices.get(spec.Name), spec, unresolved);
+  }
   const waitTargets = new Map<string, WaitTarget>();
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {
@@ -91,6 +97,11 @@ export async function deployServices(
     for (const key of group) {
       const spec = specs.get(key);
       if (spec === undefined) continue;
+      await requireFirstSteps(
+        context.api,
+        handovers.filter(({ last }) => last === spec.Name),
+        allSpecs,
+      );
       const before = existingServices.get(spec.Name);
       if (before !== undefined) progress.touchedPaths.push(`/services/${before.ID}`);
       const deployResult = await deployService(context, before, spec, deployment);
@@ -98,7 +109,28 @@ export async function deployServices(
       waitTargets.set(key, deployResult);
     }
   }
+  // The caller may prune these services next.
+  const orphanHandovers = handovers.filter(({ last }) => !allSpecs.some(({ Name }) => Name === last));
+  await requireFirstSteps(context.api, orphanHandovers, allSpecs);
+  if ([...reservations, ...existingSpecs].some(isReservation)) await removeReservations(context, stack, allSpecs);
   return [...waitTargets.values()];
+}
+
+/** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */
+async function removeReservations(
+  { api, terminal }: ClientContext,
+  stack: string,
+  specs: readonly ServiceSpec[],
+): Promise<void> {
+  const services = await listStackServices(api, stack);
+  const deployed = services.map(({ Spec }) => Spec).filter(({ Name }) => specs.some((spec) => spec.Name === Name));
+  const neededNames = listReservations(specs, deployed).map(({ Name }) => Name);
+  for (const { ID, Spec } of services) {
+    if (!isReservation(Spec) || Spec.Labels[namespaceLabel] !== stack || neededNames.includes(Spec.Name)) continue;
+    if (deployed.includes(Spec)) continue;
+    terminal.printLine(`Removing service ${Spec.Name}`);
+    await removeIfExists(api, `/services/${ID}`);
+  }
 }
 
 async function buildSpecs(api: Api, deployment: Deployment): Promise<ReadonlyMap<string, ServiceSpec>> {

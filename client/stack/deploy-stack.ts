@@ -1,4 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
+import { isReservation } from "../../model/http/reservation.ts";
 import { listHandovers } from "../compose/convert/route-handover.ts";
 import { listAuthServices } from "../compose/convert/route-references.ts";
 import { formatStackUrls, sharesRouteHost } from "../compose/convert/route-urls.ts";
@@ -10,7 +11,7 @@ import { listStackServices } from "./deploy-services.ts";
 import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
-import { removeIfExists } from "./remove.ts";
+import { removeIfExists, sortForRemoval } from "./remove.ts";
 import { stopPredecessors, withHandoverDependencies } from "./route-handover.ts";
 import { suggestRoutes } from "./traefik.ts";
 
@@ -82,7 +83,7 @@ export function planRemovals(
 }
 
 async function removeServices({ api, terminal }: ClientContext, services: readonly Service[]): Promise<void> {
-  for (const { ID, Spec } of services) {
+  for (const { ID, Spec } of sortForRemoval(services)) {
     terminal.printLine(`Removing service ${Spec.Name}`);
     await removeIfExists(api, `/services/${ID}`);
   }
@@ -99,7 +100,9 @@ export function findOrphanedServices(
   const kept = new Set([...Object.keys(compose.services ?? {}), ...disabled].map((key) => `${stack}_${key}`));
   // Check the stack label again. If the daemon ignored the filter, this command would otherwise remove the services of
   // other stacks.
-  return services.filter(({ Spec }) => !kept.has(Spec.Name) && Spec.Labels[namespaceLabel] === stack);
+  return services.filter(
+    ({ Spec }) => !kept.has(Spec.Name) && !isReservation(Spec) && Spec.Labels[namespaceLabel] === stack,
+  );
 }
 
 /**

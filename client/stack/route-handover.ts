@@ -1,8 +1,12 @@
 import type { Service } from "../../model/api/responses.ts";
+import { isHttpLabel } from "../../model/http/route.ts";
+import type { Api } from "../api/api.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Handover } from "../compose/convert/route-handover.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { getStartOrder } from "../compose/schema/depends-on.ts";
 import type { ClientContext } from "../context.ts";
+import { isDeepEqual } from "../equal.ts";
 import { CliError } from "../error.ts";
 import { sendSpec } from "../service/spec/send.ts";
 
@@ -46,6 +50,26 @@ export function withHandoverDependencies(
     services = Object.fromEntries(order.map((key) => [key, services[key] ?? {}]));
   }
   return services;
+}
+
+/** Throws if an automatic rollback has undone the first step of a handover. A detached deploy does not wait for that step. */
+export async function requireFirstSteps(
+  api: Api,
+  handovers: readonly Handover[],
+  specs: readonly ServiceSpec[],
+): Promise<void> {
+  const getRouteLabels = ({ Labels }: Pick<ServiceSpec, "Labels">) =>
+    Object.fromEntries(Object.entries(Labels).filter(([label]) => isHttpLabel(label)));
+  for (const spec of specs) {
+    const handover = handovers.find(({ first }) => first === spec.Name);
+    if (handover === undefined) continue;
+    const { Spec } = await api.get<Service>(`/services/${encodeURIComponent(spec.Name)}`);
+    if (isDeepEqual(getRouteLabels(Spec), getRouteLabels(spec))) continue;
+    throw new CliError(
+      `failed to move the protected route ${handover.url}: the routes of ${spec.Name} were rolled back or changed during the deploy, so ${handover.last} was not deployed. ` +
+        `Run: skein service explain ${spec.Name}`,
+    );
+  }
 }
 
 /** Frees the ports, volumes and reservations of services for their successors, but keeps their routes. */

@@ -119,3 +119,15 @@ test.each([
   expect(routes.flatMap(({ URLs }) => URLs)).toEqual(urls);
   expect(routes.map(({ Status }) => Status)).toEqual(urls.map(() => "ready"));
 });
+
+test("does not restore a public path within a prefix that another service of the stack now protects", () => {
+  const { scenario, getService } = failUpdate(
+    `label=com.docker.stack.namespace:shop ${adminRoute.replace("=/admin", "=/admin/status")} skein.http.admin.host=a.test`,
+    "skein.http.admin.host=c.test",
+    undefined,
+    `create office label=com.docker.stack.namespace:shop ${route("a.test", "path=/admin", "tls=off", "allow=10.0.0.0/8")}`,
+  );
+  const routes = summarizeRoutes(scenario.world.state, [getService()], scenario.world.now);
+  expect(getService().updateStatus?.state).toBe("rollback_completed");
+  expect(routes.flatMap(({ URLs }) => URLs)).toEqual(["http://a.test"]);
+});

@@ -9,7 +9,9 @@ import {
   type RouteReference,
 } from "../../model/http/claims.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
+import { isReservation } from "../../model/http/reservation.ts";
 import type { HttpRoute } from "../../model/http/route.ts";
+import { listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
@@ -62,9 +64,22 @@ export function findBlockingConflict(
 export function listMovedClaims(view: IndexedView, previous: ServiceSpec, own: Service): readonly HostClaim[] {
   // Services without a stack are deployed separately, so their conflicts need a decision by the user.
   if (previous.Labels[stackLabel] === undefined) return [];
+  const others = listHostSharers(view, own, previous).flatMap(listLabeledRoutes);
+  const restored = listLabeledRoutes(previous.Labels);
+  // A restored route can also take a part of another service's protected prefix or wildcard.
+  const weakened = listWeakenedUrls(
+    [...others, ...listLabeledRoutes(own.spec.Labels)],
+    [...others, ...restored],
+  ).filter(({ source, fallback }) => others.includes(source) && restored.includes(fallback));
   return listNewClaims(previous, own).filter((claim) => {
-    const owners = listClaimOwners(view, claim);
-    return !hasClaim(own, claim) && owners.some((other) => getStack(other.spec) === getStack(previous));
+    if (hasClaim(own, claim)) return false;
+    return (
+      listClaimOwners(view, claim).some((other) => getStack(other.spec) === getStack(previous)) ||
+      weakened.some(
+        ({ host, fallback: { route } }) =>
+          route.path.toLowerCase() === claim.path && [host, getCoveringWildcard(host)].includes(claim.host),
+      )
+    );
   });
 }
 
@@ -85,7 +100,7 @@ function listClaimConflicts(
   const claimsByService = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
   return claims.flatMap((claim) =>
     view.find("service", "host", claim.host).flatMap((other) => {
-      if (other.id === own?.id) return [];
+      if (other.id === own?.id || isReservation(other.spec)) return [];
       const claimsByHost =
         claimsByService.get(other) ?? Map.groupBy(listHostClaims(getRoutes(other)), ({ host }) => host);
       claimsByService.set(other, claimsByHost);
@@ -104,9 +119,9 @@ export function findReferencedSecretOrConfig(
   return view.find(kind, "name", nameKey(name)).find(({ spec }) => spec.Name === name);
 }
 
-/** Returns the labels of the other services whose routes match a host of this service. */
-export function listHostSharers(view: IndexedView, own: Service): readonly Labels[] {
-  const names = getRoutes(own).flatMap(({ hosts }) =>
+/** Returns the labels of the other services whose routes match a host of this service, or of its `next` spec. */
+export function listHostSharers(view: IndexedView, own: Service, next?: ServiceSpec): readonly Labels[] {
+  const names = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])].flatMap(({ hosts }) =>
     hosts.flatMap((host) => [host, getCoveringWildcard(host) ?? host]),
   );
   const services = new Set([...new Set(names)].flatMap((name) => view.find("service", "host", name)));

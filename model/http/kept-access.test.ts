@@ -91,3 +91,17 @@ test.each([
     toLabels(`${office} ${admin} admin.port=80 admin.${own} admin.maintenance=true`),
   );
 });
+
+test("keeps a protected prefix where a restored wildcard has a longer public path", () => {
+  const previous = { "skein.http.host": "*.test", "skein.http.path": "/admin/status", "skein.http.port": "80" };
+  const failed = {
+    "skein.http.admin.host": "a.test",
+    "skein.http.admin.path": "/admin",
+    "skein.http.admin.port": "80",
+    "skein.http.admin.allow": "10.0.0.0/8",
+  };
+  expect(keepAccessRestrictions(previous, failed, []).labels).toMatchObject({
+    "skein.http.admin.path": "/admin/status",
+    "skein.http.admin.allow": "10.0.0.0/8",
+  });
+});

@@ -3,14 +3,13 @@ import { getAutomaticRollback } from "../compat/services.ts";
 import type { Service } from "../service/service.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes, routeKeys } from "./route.ts";
 import {
-  findLabeledRoute,
   findServingRoute,
   hasUrl,
-  isLessRestricted,
   type LabeledRoute,
   listAccessLabels,
   listLabeledRoutes,
   listMissingRestrictions,
+  listWeakenedUrls,
 } from "./serving-route.ts";
 
 /*
@@ -76,21 +75,25 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels, others:
   return { labels, keptLabels: keptLabels.sort() };
 }
 
-/** Returns the protected routes of `failed` whose requests another service would get with fewer restrictions. */
+/** Returns the protected routes of `failed` whose requests a wildcard or shorter prefix would get with fewer restrictions. */
 export function listExposedRoutes(
   restored: Labels,
   failed: Labels,
   others: readonly Labels[],
 ): readonly { readonly source: LabeledRoute; readonly hosts: readonly string[] }[] {
-  const remaining = [restored, ...others].flatMap(listLabeledRoutes);
-  return listLabeledRoutes(failed).flatMap((source) => {
-    const { path } = source.route;
-    const hosts = source.route.hosts.filter((host) => {
-      const fallback = findLabeledRoute(remaining, host, path);
-      if (fallback === undefined || fallback.labels === restored) return false;
-      return !hasUrl(fallback.route, host, path) && isLessRestricted(fallback, source);
-    });
-    return hosts.length === 0 ? [] : [{ source, hosts }];
+  const [own, otherRoutes] = [listLabeledRoutes(failed), others.flatMap(listLabeledRoutes)];
+  const urls = listWeakenedUrls([...own, ...otherRoutes], [...listLabeledRoutes(restored), ...otherRoutes]).filter(
+    ({ host, path, source, fallback }) => own.includes(source) && !hasUrl(fallback.route, host, path),
+  );
+  return own.flatMap((source) => {
+    const urlsByPath = Map.groupBy(
+      urls.filter((url) => url.source === source),
+      ({ path }) => path,
+    );
+    return [...urlsByPath].map(([path, group]) => ({
+      source: { labels: failed, route: { ...source.route, path } },
+      hosts: group.map(({ host }) => host),
+    }));
   });
 }
 

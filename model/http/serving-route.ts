@@ -8,6 +8,8 @@ export interface LabeledRoute {
   readonly route: HttpRoute;
 }
 
+type AccessRules = Pick<HttpRoute, "authSecretName" | "options"> & { readonly allow?: HttpRoute["allow"] | undefined };
+
 /** Selects a route as the proxy does: by the longest prefix, and by a wildcard only if no route of the host matches. */
 export function findServingRoute(routes: readonly HttpRoute[], host: string, path: string): HttpRoute | undefined {
   const requested = `${path.toLowerCase()}/`;
@@ -18,11 +20,18 @@ export function findServingRoute(routes: readonly HttpRoute[], host: string, pat
   return findByHost(host) ?? findByHost(getCoveringWildcard(host));
 }
 
-/** Like `findServingRoute`, for the routes of several services. The earlier of two equal routes wins. */
+/** Like `findServingRoute`, for the routes of several services. Of two equal routes, a protected route wins, and then the earlier route. */
 export function findLabeledRoute<T extends LabeledRoute>(all: readonly T[], host: string, path: string): T | undefined {
-  const routes = all.map(({ route }) => route);
+  const routes = all.map(({ route }) => route).sort(compareByProtection);
   const serving = findServingRoute(routes, host, path);
   return all.find(({ route }) => route === serving);
+}
+
+/** Sorts the routes that have `allow`, `auth` or `forward-auth` first. */
+export function compareByProtection(left: AccessRules, right: AccessRules): number {
+  const isPublic = ({ allow, authSecretName, options }: AccessRules): boolean =>
+    (allow ?? authSecretName ?? options?.forwardAuth) === undefined;
+  return Number(isPublic(left)) - Number(isPublic(right));
 }
 
 export function listLabeledRoutes(labels: Labels): readonly LabeledRoute[] {
@@ -32,6 +41,46 @@ export function listLabeledRoutes(labels: Labels): readonly LabeledRoute[] {
 /** Whether the route has exactly this host and path, as opposed to a wildcard or a shorter prefix. */
 export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
   return route.hosts.includes(host) && route.path.toLowerCase() === path.toLowerCase();
+}
+
+/**
+ * Returns the route's own URLs, and the URLs within the route at which one of the `others` starts. The same route serves
+ * everything between two such URLs.
+ */
+export function listUrls(
+  { route }: LabeledRoute,
+  others: readonly LabeledRoute[],
+): readonly { readonly host: string; readonly path: string }[] {
+  return route.hosts.flatMap((host) => {
+    const isWildcard = host.startsWith("*");
+    const wildcard = getCoveringWildcard(host);
+    const urls = others.flatMap(({ route: other }) =>
+      other.hosts.flatMap((name) => {
+        const isCovered = isWildcard && getCoveringWildcard(name) === host;
+        if (!isCovered && name !== host && name !== wildcard) return [];
+        const path = other.path.length > route.path.length ? other.path : route.path;
+        const url = { host: isCovered ? name : host, path };
+        return findServingRoute([route], url.host, path) === undefined ? [] : [url];
+      }),
+    );
+    return [...new Map([{ host, path: route.path }, ...urls].map((url) => [url.host + url.path, url])).values()];
+  });
+}
+
+/** Returns the URLs that a route of `before` protects, and that a less restricted route serves `after` a change. */
+export function listWeakenedUrls<T extends LabeledRoute>(
+  before: readonly T[],
+  after: readonly T[],
+): readonly { readonly host: string; readonly path: string; readonly source: T; readonly fallback: T }[] {
+  return before
+    .filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0)
+    .flatMap((source) =>
+      listUrls(source, after).flatMap(({ host, path }) => {
+        const fallback = findLabeledRoute(after, host, path);
+        const isWeakened = fallback !== undefined && isLessRestricted(fallback, source);
+        return isWeakened && findLabeledRoute(before, host, path) === source ? [{ host, path, source, fallback }] : [];
+      }),
+    );
 }
 
 export function listAccessLabels(

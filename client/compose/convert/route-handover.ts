@@ -1,3 +1,4 @@
+import { isReservation } from "../../../model/http/reservation.ts";
 import {
   findLabeledRoute,
   findServingRoute,
@@ -5,6 +6,7 @@ import {
   type LabeledRoute,
   listAccessLabels,
   listLabeledRoutes,
+  listUrls,
 } from "../../../model/http/serving-route.ts";
 import type { Compose } from "../schema/compose-file.ts";
 import { toServiceSpec } from "./service-spec.ts";
@@ -29,14 +31,17 @@ export interface Handover {
 export function listHandovers(stack: string, compose: Compose, existing: readonly NamedLabels[]): readonly Handover[] {
   const listRoutes = ({ Name: name, Labels }: NamedLabels): readonly NamedRoute[] =>
     listLabeledRoutes(Labels).map((route) => ({ ...route, name }));
-  const before = existing.flatMap(listRoutes);
+  const before = existing.filter((spec) => !isReservation(spec)).flatMap(listRoutes);
   if (before.every(({ labels, route }) => listAccessLabels(labels, route.name).length === 0)) return [];
   const after = Object.keys(compose.services ?? {}).flatMap((key) =>
     listRoutes(toServiceSpec(stack, key, compose, { secrets: [], configs: [] })),
   );
   // The URLs of the new routes count too, because such a route can take a part of a protected prefix or wildcard.
+  const all = [...before, ...after];
   const urls = new Map(
-    [...before, ...after].flatMap(({ route: { hosts, path } }) => hosts.map((host) => [host + path, { host, path }])),
+    all
+      .filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0)
+      .flatMap((route) => listUrls(route, all).map((url) => [url.host + url.path, url])),
   );
   return [...urls.values()].flatMap(({ host, path }) => listUrlHandovers(host, path, before, after));
 }
@@ -50,7 +55,7 @@ function listUrlHandovers(
   const isMatch = ({ route }: NamedRoute): boolean => findServingRoute([route], host, path) !== undefined;
   // Of two routes with the same URL, either can win, depending on the age of their services.
   const canWin = (route: NamedRoute, other: NamedRoute): boolean =>
-    findLabeledRoute([route, other], host, path) === route;
+    findServingRoute([route.route, other.route], host, path) === route.route;
   const [before, after] = [allBefore.filter(isMatch), allAfter.filter(isMatch)];
   const successor = findLabeledRoute(after, host, path);
   if (successor === undefined) return [];

@@ -8,6 +8,7 @@ import { nodeStatus } from "../../../plan/scenario/leader.ts";
 import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { apply } from "../../../store/state.ts";
+import { summarizeRoutes } from "../api/summary.ts";
 
 let scenario: RouteScenario;
 beforeEach(() => {
@@ -262,4 +263,13 @@ test("warns that a new restriction does not reach the proxy of a node that is do
   const restricted = route("a.test", "allow=10.0.0.0/8");
   expect(update("web", restricted)).toMatch(/^ok: label skein.http.allow does not apply yet .* reconnect w1,/);
   expect(update("web", `${restricted} skein.http.sticky=true`)).toBe("ok");
+});
+
+test("reports a route as degraded while an ingress node is down", () => {
+  create("web", `constraint=node.hostname==m1 ${route("a.test", "tls=off")}`);
+  scenario.run("work");
+  scenario.world.observe(nodeStatus(asId<"node">("w1"), "down"));
+  expect(summarizeRoutes(scenario.world.state, [getService("web")], scenario.world.now)).toMatchObject([
+    { Status: "degraded", Problems: [expect.stringMatching(/earlier configuration: reconnect or remove w1$/)] },
+  ]);
 });

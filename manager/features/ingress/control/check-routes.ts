@@ -4,7 +4,7 @@ import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import { accessKeys, getRouteLabel } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
-import { findLabeledRoute, isLessRestricted, listLabeledRoutes } from "../../../../model/http/serving-route.ts";
+import { listLabeledRoutes, listMissingRestrictions, listWeakenedUrls } from "../../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
@@ -32,7 +32,10 @@ import { listOlderManagerWarnings } from "../compat/older-nodes.ts";
  * could not move a host to another service or change the host's `tls` setting.
  */
 export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
-  if (getServiceSettings(spec).routes.length === 0) return [];
+  const { service, isRollback } = check;
+  if (isRollback === true && service !== undefined) requireSafeRollback(draft, service, spec);
+  const accessWarnings = service === undefined ? [] : listAccessWarnings(draft, service, spec, check);
+  if (getServiceSettings(spec).routes.length === 0) return accessWarnings;
   rejectExclusiveNetwork(draft, spec);
   requireRouteOptionSupport(draft, spec, check.service?.spec);
   requireMatchingCertificates(draft, spec, check);
@@ -44,7 +47,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
-    ...(check.isRollback === true && check.service ? listRemovedAccessChecks(draft, check.service, spec) : []),
+    ...accessWarnings,
   ];
 }
 
@@ -60,32 +63,80 @@ function listStaleProxyWarnings(draft: Draft, before: Service, after: ServiceSpe
   ];
 }
 
-/** A user who aborts a release may not expect that the rollback also reverts the labels that protect a route. */
-function listRemovedAccessChecks(draft: Draft, service: Service, after: ServiceSpec): readonly string[] {
-  const { spec: before } = service;
-  const remaining = [after.Labels, ...listHostSharers(draft, service)].flatMap(listLabeledRoutes);
-  // The requests of a removed route can match a shorter prefix or a wildcard.
-  const exposedRoutes = listLabeledRoutes(before.Labels).filter((source) => {
-    const { name, hosts, path } = source.route;
-    const fallbacks = hosts.flatMap((host) => findLabeledRoute(remaining, host, path) ?? []);
-    const isRemoved = after.Labels[getRouteLabel(name, "host")] === undefined;
-    return isRemoved && fallbacks.some((fallback) => isLessRestricted(fallback, source));
-  });
-  return [...getServiceSettings(after).routes, ...exposedRoutes.map(({ route }) => route)].flatMap(({ name, hosts }) =>
+/** Returns the protected URLs that a less restricted route would serve if the service had this spec. */
+function listWeakenedBy(draft: Draft, service: Service, spec: ServiceSpec): ReturnType<typeof listWeakenedUrls> {
+  const others = listHostSharers(draft, service, spec).flatMap(listLabeledRoutes);
+  return listWeakenedUrls(
+    [...listLabeledRoutes(service.spec.Labels), ...others],
+    [...listLabeledRoutes(spec.Labels), ...others],
+  );
+}
+
+/** A rollback changes one service, so it cannot undo a deploy that has moved a URL between two services. */
+function requireSafeRollback(draft: Draft, service: Service, spec: ServiceSpec): void {
+  const exposed = listWeakenedBy(draft, service, spec).find(
+    ({ source, fallback }) => source.labels !== service.spec.Labels || fallback.labels !== spec.Labels,
+  );
+  const cause =
+    findBlockingConflict(draft, spec, service)?.split("; use ")[0] ??
+    (exposed && `${exposed.host}${exposed.path} would move to a service that lacks its access restrictions`);
+  if (cause === undefined) return;
+  const restoreAll =
+    spec.Labels[stackLabel] === undefined
+      ? "To restore the routes, change the labels of both services"
+      : "To restore the routes too, deploy the earlier compose file with skein stack deploy";
+  throw invalid(
+    `${cause}, so service ${spec.Name} was not rolled back. ${restoreAll}. To restore only the image, run: skein service update --image ${spec.TaskTemplate.ContainerSpec.Image} ${spec.Name}`,
+  );
+}
+
+/**
+ * A user who aborts a release may not expect that the rollback also reverts the labels that protect a route. The docker
+ * CLI deploys services in any order, so it can remove a protected route before another service has that route.
+ */
+function listAccessWarnings(
+  draft: Draft,
+  service: Service,
+  after: ServiceSpec,
+  check: ServiceCheck,
+): readonly string[] {
+  if (check.isRollback !== true && check.isDeploy !== true) return [];
+  const weakened = listWeakenedBy(draft, service, after);
+  if (check.isRollback !== true) {
+    const urls = weakened
+      .filter(
+        ({ source: { labels, route }, fallback }) =>
+          labels !== service.spec.Labels || fallback.labels !== after.Labels || fallback.route.name !== route.name,
+      )
+      .map(({ host, path }) => host + path);
+    return urls.length === 0
+      ? []
+      : [
+          `a route with other or no access restrictions now serves ${[...new Set(urls)].join(", ")}: to move a protected route between services, use skein stack deploy`,
+        ];
+  }
+  const removed = getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
     accessKeys
       .map((key) => getRouteLabel(name, key))
-      .filter((label) => before.Labels[label] !== undefined && after.Labels[label] === undefined)
-      .map(
-        (label) =>
-          `the rollback removes the label ${label}, which restricted access to ${hosts[0]}: add the label again if the route needs it`,
-      ),
+      .filter((label) => service.spec.Labels[label] !== undefined && after.Labels[label] === undefined)
+      .map((label) => [label, hosts[0]] as const),
+  );
+  const lost = weakened.flatMap(({ host, source, fallback }) =>
+    listMissingRestrictions(fallback.labels, fallback.route.name, source).map(
+      ([key]) => [getRouteLabel(source.route.name, key), host] as const,
+    ),
+  );
+  return [...new Map([...lost, ...removed])].map(([label, host]) =>
+    after.Labels[label] === undefined
+      ? `the rollback removes the label ${label}, which restricted access to ${host}: add the label again if the route needs it`
+      : `the rollback changes the route of the label ${label}, which restricted access to ${host}: check the route with skein route ls`,
   );
 }
 
 /** Turns a conflict into a notice without a fix, because the deploy may be about to update or remove the other service. */
 function describeHandover(conflict: string): string {
   const [cause = conflict] = conflict.replace("is already in use by", "is also routed to").split("; use ");
-  return `${cause}. The older of the two services gets the requests until one of them is updated or removed`;
+  return `${cause}. The older of the two services gets the requests until one of them is updated or removed, unless only the newer route is protected`;
 }
 
 /** A deploy may create a service of its own stack later. Until then, the proxies report the route and deny its requests. */

@@ -1,0 +1,63 @@
+import { getReservationName, isReservation } from "../../model/http/reservation.ts";
+import { getRouteLabel } from "../../model/http/route.ts";
+import {
+  findLabeledRoute,
+  isLessRestricted,
+  type LabeledRoute,
+  listAccessLabels,
+  listLabeledRoutes,
+  listUrls,
+} from "../../model/http/serving-route.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
+import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
+
+type NamedLabels = Pick<ServiceSpec, "Name" | "Labels">;
+
+/** Returns a reservation for each service with a new protected route that another service could serve in the meantime. */
+export function listReservations(
+  specs: readonly ServiceSpec[],
+  existing: readonly NamedLabels[],
+): readonly ServiceSpec[] {
+  const before = existing.filter((spec) => !isReservation(spec)).flatMap(({ Labels }) => listLabeledRoutes(Labels));
+  const after = specs.flatMap(({ Labels }) => listLabeledRoutes(Labels));
+  const isExposed = (source: LabeledRoute, host: string, path: string): boolean => {
+    if (findLabeledRoute(after, host, path) !== source) return false;
+    const current = findLabeledRoute(before, host, path);
+    // The order of the handovers protects such a URL.
+    if (current !== undefined && !isLessRestricted(current, source)) return false;
+    return after.some(
+      (other) =>
+        other.labels !== source.labels &&
+        findLabeledRoute([other], host, path) !== undefined &&
+        isLessRestricted(other, source),
+    );
+  };
+  const protectedRoutes = after.filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0);
+  const exposed = protectedRoutes.filter((source) =>
+    listUrls(source, after).some(({ host, path }) => isExposed(source, host, path)),
+  );
+  return specs.flatMap((spec) => {
+    const routes = exposed.filter(({ labels }) => labels === spec.Labels);
+    return routes.length === 0 ? [] : [toReservation(spec, routes)];
+  });
+}
+
+function toReservation({ Name, Labels, TaskTemplate }: ServiceSpec, routes: readonly LabeledRoute[]): ServiceSpec {
+  const copiedLabels = routes.flatMap(({ route }) =>
+    (["host", "path", "port", "tls"] as const).map((key) => getRouteLabel(route.name, key)),
+  );
+  return {
+    Name: getReservationName(Name),
+    Labels: Object.fromEntries([
+      ...Object.entries(Labels).filter(([label]) => [namespaceLabel, imageLabel, ...copiedLabels].includes(label)),
+      ...routes.map(({ route }) => [getRouteLabel(route.name, "maintenance"), "true"]),
+    ]),
+    TaskTemplate: {
+      ContainerSpec: { Image: TaskTemplate.ContainerSpec.Image },
+      ForceUpdate: 0,
+      // The managers recognize a deploy by its network names, and only then accept a URL that is in use.
+      Networks: (TaskTemplate.Networks ?? []).map(({ Target }) => ({ Target })),
+    },
+    Mode: { Replicated: { Replicas: 0 } },
+  };
+}
