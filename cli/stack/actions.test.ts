@@ -146,3 +146,25 @@ test("fails for a viewer, for another stack's deployer, and for a restart of a s
   await run("stack", "stop", "shop");
   expect((await tryRun("stack", "restart", "shop")).stderr).toContain("skein stack start shop");
 });
+
+test.each([
+  ["deploy --resolve-image=never", "deployed"],
+  ["start", "started"],
+])("names the remaining services when `stack %s` is interrupted while a dependency starts", async (line, verb) => {
+  await deploy();
+  await run("stack", "stop", "-d", "shop");
+  cluster.pauseTasks();
+  if (verb === "deployed") await run("stack", "rm", "shop");
+  const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
+  const { exitCode, stderr } = await skein(["stack", ...line.split(" "), "shop"], options);
+  const hint = `Interrupted. Services not ${verb}: shop_migrate, shop_app, shop_proxy. To continue, run the command again.`;
+  expect([exitCode, stderr]).toEqual([130, expect.stringContaining(hint)]);
+});
+
+test("reports that pruning is unfinished when `stack deploy --prune` is interrupted", async () => {
+  writeFileSync(join(directory, "compose.yml"), "services: { db: { image: db } }");
+  cluster.pauseTasks();
+  const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
+  const { stderr } = await skein(["stack", "deploy", "--resolve-image=never", "--prune", "shop"], options);
+  expect(stderr).toContain("To finish pruning, run the command again.");
+});

@@ -18,12 +18,15 @@ export interface SessionOptions {
    */
   readonly now?: () => number;
   readonly isInteractive?: boolean;
+  /** Simulates Ctrl-C as soon as the standard output contains this string. */
+  readonly interruptAt?: string;
 }
 
 /** Runs one command line in this process against `host`, as `main.ts` would. */
 export async function skein(args: readonly string[], options: SessionOptions): Promise<Outcome> {
   let stdout = "";
   let stderr = "";
+  const interruption = new AbortController();
   const exitCode = await run(args, {
     connect: (endpoint, outageOptions) => createApi(endpoint, undefined, outageOptions),
     terminal: createTerminal({
@@ -34,6 +37,7 @@ export async function skein(args: readonly string[], options: SessionOptions): P
       exact: {
         print: (text) => {
           stdout += text;
+          if (options.interruptAt !== undefined && stdout.includes(options.interruptAt)) interruption.abort();
         },
         warn: (text) => {
           stderr += text;
@@ -43,7 +47,7 @@ export async function skein(args: readonly string[], options: SessionOptions): P
     environment: { SKEIN_HOST: options.host, ...options.environment },
     directory: options.directory ?? "/nowhere",
     now: options.now ?? (() => performance.now() * 20),
-    signal: new AbortController().signal,
+    signal: interruption.signal,
   });
   return { exitCode, stdout, stderr };
 }

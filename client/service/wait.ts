@@ -29,6 +29,8 @@ export interface ServiceWaitOptions {
   readonly skipsMonitor?: boolean;
   /** Further services that are starting. They are not awaited, but a crashing service may be waiting for them. */
   readonly peers?: readonly WaitTarget[];
+  /** Replaces the default hint if the command has further steps, which an interruption cancels. */
+  readonly interruptHint?: string;
 }
 
 /**
@@ -118,7 +120,9 @@ function watchServices(
   return waitFor(context, poll, {
     quiet: options.quiet,
     timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry: () => last } : undefined,
-    interruptHint: "The operation continues in the background. To check its progress, run: skein service ls",
+    interruptHint:
+      options.interruptHint ??
+      "The operation continues in the background. To check its progress, run: skein service ls",
   });
 }
 

@@ -42,8 +42,10 @@ export async function runStackAction(context: ClientContext, request: StackActio
   for (const [index, group] of groups.entries()) {
     const prerequisites = new Set(group.flatMap((name) => getDependencies(name, graph)));
     const awaited = options.detach === true ? [] : [...prerequisites].flatMap((name) => targets.get(name) ?? []);
-    if ((await waitForServices(context, awaited, { ...options, skipsMonitor: true })) !== 0) {
-      context.terminal.warn(`services not ${pastVerbs[action]}: ${groups.slice(index).flat().join(", ")}\n`);
+    const left = groups.slice(index).flat().join(", ");
+    const interruptHint = `Services not ${pastVerbs[action]}: ${left}. To continue, run the command again.`;
+    if ((await waitForServices(context, awaited, { ...options, skipsMonitor: true, interruptHint })) !== 0) {
+      context.terminal.warn(`services not ${pastVerbs[action]}: ${left}\n`);
       return 1;
     }
     for (const service of services.filter(({ Spec }) => group.includes(Spec.Name))) {

@@ -86,12 +86,14 @@ export async function deployServices(
     const dependencyTargets = [...dependencyKeys].flatMap((key) => waitTargets.get(key) ?? []);
     progress.hasWaited ||= dependencyTargets.length > 0;
     const peers = [...waitTargets.values()].filter((target) => !dependencyTargets.includes(target));
-    if ((await waitForServices(context, dependencyTargets, { ...options, skipsMonitor: true, peers })) !== 0) {
-      const left = groups
-        .slice(groupIndex)
-        .flat()
-        .map((key) => `${stack}_${key}`);
-      context.terminal.warn(`services not deployed: ${left.join(", ")}\n`);
+    const left = groups
+      .slice(groupIndex)
+      .flatMap((keys) => keys.map((key) => `${stack}_${key}`))
+      .join(", ");
+    const interruptHint = `Services not deployed: ${left}. To continue, run the command again.`;
+    const waitOptions = { ...options, skipsMonitor: true, peers, interruptHint };
+    if ((await waitForServices(context, dependencyTargets, waitOptions)) !== 0) {
+      context.terminal.warn(`services not deployed: ${left}\n`);
       return undefined;
     }
     for (const key of group) {

@@ -21,6 +21,8 @@ export type StackRequest = DeployRequest & {
   readonly options: { readonly prune?: boolean | undefined };
 };
 
+const pruneInterruptHint = "The update continues in the background. To finish pruning, run the command again.";
+
 /**
  * Deploys validated compose files and returns the exit code. The dashboard runs this in the browser, so it must not
  * depend on the file system or processes.
@@ -39,10 +41,11 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const waitTargets = await applyStack(context, request);
   if (waitTargets === undefined) return 1;
   await removeServices(context, predecessors);
+  const waitOptions = { ...options, ...(options.prune === true && { interruptHint: pruneInterruptHint }) };
   const exitCode =
     options.detach === true
       ? reportKeptImages(context, waitTargets)
-      : (await waitForServices(context, waitTargets, options)) || (await reportAuthProblems(context, request));
+      : (await waitForServices(context, waitTargets, waitOptions)) || (await reportAuthProblems(context, request));
   if (exitCode === 0) await removeServices(context, servingOrphans);
   // Prune only after a successful deploy. After a failure, a rollback may still need the objects from the previous
   // compose file.
