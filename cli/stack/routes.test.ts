@@ -276,6 +276,7 @@ test("warns if `service rollback` removes a protected path that the public route
   await run("service", "update", "-d", ...keys.map((key) => `--label-add=skein.http.admin.${key}`), "wiki");
   const { stdout, stderr } = await run("service", "rollback", "-d", "wiki");
   expect(stdout + stderr).toContain("removes the label skein.http.admin.allow, which restricted access to wiki.test");
+  expect(stdout + stderr).toContain("together with the route's other labels, such as skein.http.admin.host");
 });
 
 test.each([
@@ -403,6 +404,12 @@ test("reserves a new protected path before it creates a public route that the pa
     ],
   ]);
   expect((await deploy(file)).stdout).not.toContain("reserved");
+});
+
+test("creates no reservation when a protected route only changes its restrictions", async () => {
+  await deploy(createSplitStack("intranet"));
+  const { stdout, stderr } = await deploy(createSplitStack("intranet").replace("10.0.0.0/8", "192.0.2.0/24"));
+  expect([listSteps(stdout), stderr]).toEqual([["Updating service shop_web", "Updating service shop_intranet"], ""]);
 });
 
 test("keeps a reservation after a failed deploy, until a deploy creates the protected route", async () => {

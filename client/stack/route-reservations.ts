@@ -2,6 +2,7 @@ import { getReservationName, isReservation } from "../../model/http/reservation.
 import { getRouteLabel } from "../../model/http/route.ts";
 import {
   findLabeledRoute,
+  hasUrl,
   isLessRestricted,
   type LabeledRoute,
   listAccessLabels,
@@ -25,6 +26,10 @@ export function listReservations(
     const current = findLabeledRoute(before, host, path);
     // The order of the handovers protects such a URL.
     if (current !== undefined && !isLessRestricted(current, source)) return false;
+    // A service that only changes its users or its allow list keeps the URL in a single update.
+    if (current !== undefined && hasUrl(current.route, host, path) && isProtected(current)) {
+      if (getServiceName(existing, current) === getServiceName(specs, source)) return false;
+    }
     return after.some(
       (other) =>
         other.labels !== source.labels &&
@@ -32,14 +37,21 @@ export function listReservations(
         isLessRestricted(other, source),
     );
   };
-  const protectedRoutes = after.filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0);
-  const exposed = protectedRoutes.filter((source) =>
-    listUrls(source, after).some(({ host, path }) => isExposed(source, host, path)),
-  );
+  const exposed = after
+    .filter(isProtected)
+    .filter((source) => listUrls(source, after).some(({ host, path }) => isExposed(source, host, path)));
   return specs.flatMap((spec) => {
     const routes = exposed.filter(({ labels }) => labels === spec.Labels);
     return routes.length === 0 ? [] : [toReservation(spec, routes)];
   });
+}
+
+function isProtected({ labels, route }: LabeledRoute): boolean {
+  return listAccessLabels(labels, route.name).length > 0;
+}
+
+function getServiceName(specs: readonly NamedLabels[], { labels }: LabeledRoute): string | undefined {
+  return specs.find(({ Labels }) => Labels === labels)?.Name;
 }
 
 function toReservation({ Name, Labels, TaskTemplate }: ServiceSpec, routes: readonly LabeledRoute[]): ServiceSpec {

@@ -126,9 +126,16 @@ function listAccessWarnings(
       ([key]) => [getRouteLabel(source.route.name, key), host] as const,
     ),
   );
+  const getFix = (label: string): string => {
+    const prefix = label.slice(0, label.lastIndexOf("."));
+    // A route without a host is invalid, so the label cannot be added on its own.
+    return after.Labels[`${prefix}.host`] === undefined
+      ? `if the path must stay protected, add the label again together with the route's other labels, such as ${prefix}.host`
+      : "add the label again if the route needs it";
+  };
   return [...new Map([...lost, ...removed])].map(([label, host]) =>
     after.Labels[label] === undefined
-      ? `the rollback removes the label ${label}, which restricted access to ${host}: add the label again if the route needs it`
+      ? `the rollback removes the label ${label}, which restricted access to ${host}: ${getFix(label)}`
       : `the rollback changes the route of the label ${label}, which restricted access to ${host}: check the route with skein route ls`,
   );
 }
