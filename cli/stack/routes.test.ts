@@ -415,11 +415,23 @@ test("creates no reservation when a protected route only changes its restriction
 test("keeps a reservation after a failed deploy, until a deploy creates the protected route", async () => {
   const broken = createSplitStack("intranet").replace("allow:", "forward-auth: missing/, allow:");
   for (const flags of [[], ["--prune"]]) {
-    expect((await deploy(broken, ...flags)).exitCode).toBe(1);
+    const { exitCode, stderr } = await deploy(broken, ...flags);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining("a.test/admin with the maintenance page")]);
     expect(listServices()).toEqual(["shop_intranet-skein-reserved", "shop_web"]);
   }
+  expect((await run("stack", "export", "shop")).stdout).not.toContain("reserved");
   await deploy(createSplitStack("intranet"));
   expect(listServices()).toEqual(["shop_intranet", "shop_web"]);
+});
+
+test("removes its reservation if the managers reject a deploy before any service has changed", async () => {
+  await deploy(createStack(createService("web", publicRoute)));
+  const { exitCode, stdout, stderr } = await deploy(
+    createSplitStack("intranet").replaceAll("port: 80", "port: 80, forward-auth: missing/"),
+  );
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining("Creating service shop_intranet-skein-reserved")]);
+  expect(stderr).not.toContain("maintenance page");
+  expect(listServices()).toEqual(["shop_web"]);
 });
 
 test.each([

@@ -5,7 +5,7 @@ import { encodeFilters } from "../api/filters.ts";
 import { type PinnedImage, pinImage, withImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
-import { listHandovers } from "../compose/convert/route-handover.ts";
+import { type Handover, listHandovers } from "../compose/convert/route-handover.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
@@ -23,7 +23,7 @@ import { withTag } from "../text/image.ts";
 import { withAuthDependencies } from "./forward-auth.ts";
 import { removeIfExists } from "./remove.ts";
 import { requireFirstSteps, withHandoverDependencies } from "./route-handover.ts";
-import { listReservations } from "./route-reservations.ts";
+import { listReservations, warnAboutReservations } from "./route-reservations.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 
 /** The progress of a deploy. */
@@ -61,7 +61,7 @@ export async function deployServices(
   context: ClientContext,
   deployment: Deployment,
 ): Promise<readonly WaitTarget[] | undefined> {
-  const { stack, options, progress } = deployment;
+  const { stack, options } = deployment;
   const specs = await buildSpecs(context.api, deployment);
   const existingServices = new Map(
     (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
@@ -75,11 +75,53 @@ export async function deployServices(
   );
   const allSpecs = [...specs.values()];
   const reservations = listReservations(allSpecs, existingSpecs);
+  const createdReservations: WaitTarget[] = [];
   for (const spec of reservations) {
     const unresolved = { ...deployment, options: { ...options, "resolve-image": "never" } };
-    await deployService(context, existingServices.get(spec.Name), spec, unresolved);
+    const before = existingServices.get(spec.Name);
+    const reservation = await deployService(context, before, spec, unresolved);
+    if (before === undefined) createdReservations.push(reservation);
   }
   const waitTargets = new Map<string, WaitTarget>();
+  try {
+    if (!(await deployInOrder(context, deployment, { services, specs, existingServices, handovers }, waitTargets))) {
+      warnAboutReservations(context, reservations);
+      return undefined;
+    }
+    // The caller may prune these services next.
+    const orphanHandovers = handovers.filter(({ last }) => !allSpecs.some(({ Name }) => Name === last));
+    await requireFirstSteps(context.api, orphanHandovers, allSpecs);
+  } catch (error) {
+    // After any other error, such as a timeout, the first service may have changed.
+    const isUnchanged = waitTargets.size === 0 && error instanceof ApiError && error.status < 500;
+    if (isUnchanged) for (const { id } of createdReservations) await removeIfExists(context.api, `/services/${id}`);
+    warnAboutReservations(
+      context,
+      reservations.filter(({ Name }) => !isUnchanged || existingServices.has(Name)),
+    );
+    throw error;
+  }
+  if ([...reservations, ...existingSpecs].some(isReservation)) await removeReservations(context, stack, allSpecs);
+  return [...waitTargets.values()];
+}
+
+interface DeployOrder {
+  /** The file's services, with the dependencies that their routes add. */
+  readonly services: ReturnType<typeof withAuthDependencies>;
+  readonly specs: ReadonlyMap<string, ServiceSpec>;
+  readonly existingServices: ReadonlyMap<string, Service>;
+  readonly handovers: readonly Handover[];
+}
+
+/** Adds each deployed service to `waitTargets`. Returns false if a dependency fails to start. */
+async function deployInOrder(
+  context: ClientContext,
+  deployment: Deployment,
+  { services, specs, existingServices, handovers }: DeployOrder,
+  waitTargets: Map<string, WaitTarget>,
+): Promise<boolean> {
+  const { stack, options, progress } = deployment;
+  const allSpecs = [...specs.values()];
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {
     const dependencyKeys = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
@@ -94,7 +136,7 @@ export async function deployServices(
     const waitOptions = { ...options, skipsMonitor: true, peers, interruptHint };
     if ((await waitForServices(context, dependencyTargets, waitOptions)) !== 0) {
       context.terminal.warn(`services not deployed: ${left}\n`);
-      return undefined;
+      return false;
     }
     for (const key of group) {
       const spec = specs.get(key);
@@ -111,11 +153,7 @@ export async function deployServices(
       waitTargets.set(key, deployResult);
     }
   }
-  // The caller may prune these services next.
-  const orphanHandovers = handovers.filter(({ last }) => !allSpecs.some(({ Name }) => Name === last));
-  await requireFirstSteps(context.api, orphanHandovers, allSpecs);
-  if ([...reservations, ...existingSpecs].some(isReservation)) await removeReservations(context, stack, allSpecs);
-  return [...waitTargets.values()];
+  return true;
 }
 
 /** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */

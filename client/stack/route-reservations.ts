@@ -11,6 +11,7 @@ import {
 } from "../../model/http/serving-route.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
+import type { ClientContext } from "../context.ts";
 
 type NamedLabels = Pick<ServiceSpec, "Name" | "Labels">;
 
@@ -44,6 +45,17 @@ export function listReservations(
     const routes = exposed.filter(({ labels }) => labels === spec.Labels);
     return routes.length === 0 ? [] : [toReservation(spec, routes)];
   });
+}
+
+/** Tells the user about the reservations that a failed deploy leaves behind. */
+export function warnAboutReservations({ terminal }: ClientContext, reservations: readonly ServiceSpec[]): void {
+  for (const { Name, Labels } of reservations) {
+    const urls = listLabeledRoutes(Labels).flatMap(({ route }) => route.hosts.map((host) => host + route.path));
+    terminal.warn(
+      `service ${Name} responds to ${urls.join(", ")} with the maintenance page as long as the protected route is missing. ` +
+        "The next successful deploy removes that service\n",
+    );
+  }
 }
 
 function isProtected({ labels, route }: LabeledRoute): boolean {

@@ -1,5 +1,6 @@
 import { stringify } from "yaml";
 import type { Network } from "../../../model/api/responses.ts";
+import { isReservation } from "../../../model/http/reservation.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { compareStrings } from "../../text/strings.ts";
@@ -20,6 +21,7 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
   const file = new TopLevelDeclarations(stack, networks);
   const comments: string[] = [];
   const services = specs
+    .filter((spec) => !isReservation(spec))
     .toSorted((left, right) => compareStrings(left.Name, right.Name))
     .map((spec) => {
       const key = file.shortName(spec.Name);
