@@ -5,9 +5,9 @@ import { promisify } from "node:util";
 import { syncDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { DiskBudget, formatMiB, readFreeSpace } from "../../io/volumes/disk-budget.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
-import { DiskBudget, formatMiB, readFreeSpace } from "./restore-space.ts";
 import type { DirectorySwap } from "./store.ts";
 
 /*

@@ -65,6 +65,30 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     }
   });
 
+  test("rejects a move when other moves to the node need the free space", async () => {
+    engine.volumeRoot = `${root}/disk`;
+    fs.mkdirSync(engine.volumeRoot);
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=300m", "none", engine.volumeRoot]);
+    const moves = target();
+    const prepare = (name: string) => {
+      const source = { volumes: [{ labels: {}, diskBytes: 140 * 1024 ** 2 }], remappedRoot: "" };
+      const task = {} as TaskItem; // The cast is safe because `pullImage` ignores the task.
+      const operation = { moveId: name, serviceId: asId<"service">(name), names: [name], replaceable: [] };
+      return moves.prepare({ ...operation, kind: "prepare", source, task }, signal);
+    };
+    try {
+      const results = await Promise.allSettled([prepare("a"), prepare("b")]);
+      expect(results.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected"]);
+      const accepted = results[0].status === "fulfilled" ? "a" : "b";
+      await prepare(accepted);
+      await expect(prepare("c")).rejects.toThrow("other moves to this node need 154 MiB");
+      await moves.discard({ kind: "discard", moveId: accepted, name: accepted }, signal);
+      await prepare("c");
+    } finally {
+      execFileSync("umount", [engine.volumeRoot]);
+    }
+  });
+
   test("deletes an expired volume copy only if its files are unchanged", async () => {
     const getFingerprint = async () => (await listVolumeFiles(directory, { isLive: false, signal })).fingerprint;
     const expire = (fingerprint: string) => target().expire({ kind: "expire", name: "data", fingerprint }, signal);

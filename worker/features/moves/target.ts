@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
-import { readdir, statfs } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
+import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { RemovalOutcome } from "../../../model/volume/move.ts";
 import {
@@ -15,6 +16,7 @@ import {
 } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
+import { formatMiB, readFreeSpace } from "../../io/volumes/disk-budget.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
@@ -25,7 +27,7 @@ import {
   removeWithContainers,
   requireReplaceable,
 } from "../../io/volumes/transfer/install.ts";
-import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
+import { describeRemappedRoot, receiveChanges, transferReserveBytes } from "../../io/volumes/transfer/pass.ts";
 import { requireRsync } from "../../io/volumes/transfer/rsync.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
@@ -34,7 +36,13 @@ type Operation<Kind> = MoveOperation & { readonly kind: Kind };
  * The extra disk space that a volume move requires. The volume may grow during the move, and a node with a full disk
  * accepts no tasks.
  */
-const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
+const spaceMargin = { factor: 1.1, bytes: transferReserveBytes } as const;
+
+interface IncomingMove {
+  readonly names: readonly string[];
+  /** The size of all volumes, including the margin for growth. */
+  readonly bytes: number;
+}
 
 /**
  * The receiving side of volume moves. Data is first copied into a staging volume, and the node does not report that
@@ -45,6 +53,9 @@ export class MoveTarget {
   readonly #engine: Engine;
   readonly #pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
   readonly #seedVolume: FeatureHost["seedVolume"] | undefined;
+  /** The moves that have passed the space check, by ID. The leader prepares each move again after a restart. */
+  readonly #incoming = new Map<string, IncomingMove>();
+  readonly #spaceChecks = new KeyedQueue();
 
   constructor(engine: Engine, pullImage: FeatureHost["pullImage"], seedVolume?: FeatureHost["seedVolume"]) {
     this.#seedVolume = seedVolume;
@@ -61,25 +72,48 @@ export class MoveTarget {
     for (const name of names) await requireReplaceable(this.#engine, name, operation, signal);
     // Pull the image before checking the free space, because the image is stored on the same disk.
     await this.#pullImage(task, signal);
-    let neededBytes =
-      source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor + spaceMargin.bytes;
-    let freeBytes = 0;
     for (const name of names) {
       await this.#engine.createVolume(getStagingName(moveId, name), { [stagingLabel]: moveId });
       const { directory } = await this.#openStaging(moveId, name);
       await requireRsync(directory, signal);
       if (standbyId !== undefined && (await readdir(directory)).length === 0)
         await this.#seedVolume?.({ standbyId, name, directory }, signal);
-      neededBytes -= (await listVolumeFiles(directory, { isLive: false, signal })).diskBytes;
-      const { bavail, bsize } = await statfs(directory);
-      freeBytes = bavail * bsize;
     }
-    const toMiB = (bytes: number): number => Math.ceil(bytes / 1024 ** 2);
-    if (neededBytes > freeBytes)
-      throw precondition(
-        `not enough disk space: ${toMiB(neededBytes)} MiB are needed, and ${toMiB(freeBytes)} MiB are free`,
-      );
+    const bytes = source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor;
+    await this.#spaceChecks.run("", signal, () => this.#reserveSpace(moveId, { names, bytes }, signal));
     return null;
+  }
+
+  /** A drain starts several moves at once, so the space that the other moves will still use does not count as free. */
+  async #reserveSpace(moveId: string, move: IncomingMove, signal: AbortSignal): Promise<void> {
+    this.#incoming.delete(moveId);
+    const [firstName] = move.names;
+    if (firstName === undefined) return;
+    const neededBytes = (await this.#measureRemainder(moveId, move, signal)) + spaceMargin.bytes;
+    let reservedBytes = 0;
+    // The measurement fails if the other move has ended and its staging volumes are gone.
+    for (const [id, other] of this.#incoming)
+      reservedBytes += Math.max(0, await this.#measureRemainder(id, other, signal).catch(() => 0));
+    signal.throwIfAborted();
+    const { bytes: freeBytes } = await readFreeSpace((await this.#openStaging(moveId, firstName)).directory);
+    if (neededBytes + reservedBytes > freeBytes) {
+      const reserved =
+        reservedBytes === 0 ? "" : `, of which other moves to this node need ${formatMiB(reservedBytes)}`;
+      throw precondition(
+        `not enough disk space: ${formatMiB(neededBytes)} are needed, and ${formatMiB(freeBytes)} are free${reserved}`,
+      );
+    }
+    this.#incoming.set(moveId, move);
+  }
+
+  /** Returns the number of bytes that the move has yet to write. */
+  async #measureRemainder(moveId: string, { names, bytes }: IncomingMove, signal: AbortSignal): Promise<number> {
+    let remainder = bytes;
+    for (const name of names) {
+      const { directory } = await this.#openStaging(moveId, name);
+      remainder -= (await listVolumeFiles(directory, { isLive: true, signal })).diskBytes;
+    }
+    return remainder;
   }
 
   async receive(request: DataRequest, stream: Duplex, signal: AbortSignal): Promise<void> {
@@ -89,6 +123,7 @@ export class MoveTarget {
 
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<readonly string[]> {
     const { moveId, names, source, namesToKeep = [], keepsOldCopies = false } = operation;
+    this.#incoming.delete(moveId);
     const keptNames: string[] = [];
     for (const [index, name] of names.entries()) {
       const staging = await this.#openStaging(moveId, name);
@@ -113,6 +148,7 @@ export class MoveTarget {
     { moveId, name, isLastCopy = false }: Operation<"discard">,
     signal: AbortSignal,
   ): Promise<RemovalOutcome> {
+    this.#incoming.delete(moveId);
     await this.#engine.removeVolume(getStagingName(moveId, name));
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";

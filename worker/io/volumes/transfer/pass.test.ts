@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
@@ -53,6 +54,18 @@ describe.runIf(process.getuid?.() === 0)("a transfer", () => {
         expect(fs.readFileSync(`${target}/${name}`).equals(fs.readFileSync(`${source}/${name}`)), name).toBe(true);
     },
   );
+
+  test("stops when another writer has reduced the target's free space to the reserve", async () => {
+    const target = createDirectory();
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=16m", "none", target]);
+    onTestFinished(() => void execFileSync("umount", [target]));
+    const [local, remote] = duplexPair();
+    const request = { step: "rsync", isFinal: false, hasHoles: false, hasHugeFile: false } as const;
+    const receiving = receiveChanges(target, remote, request, signal);
+    // rsync sends its protocol version when it has started.
+    local.once("data", () => fs.writeFileSync(`${target}/other`, Buffer.alloc(13 * mebibyte)));
+    await expect(receiving).rejects.toThrow("not enough disk space");
+  });
 
   test("keeps a large hole when the file changes", async () => {
     const [source, target] = [createDirectory(), createDirectory()];

@@ -6,6 +6,7 @@ import { realClock } from "../../../../base/io/real.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import type { TransferRequest } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
+import { DiskBudget } from "../disk-budget.ts";
 import { listVolumeFiles, pathEncoding, splitRecords, type VolumeListing } from "../file-list.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { flushVolume } from "../process.ts";
@@ -52,6 +53,9 @@ const hugeFileBytes = 8 * 1024 ** 3;
 const minHoles = { bytes: 1024 ** 2, fraction: 0.05 } as const;
 
 const flushIntervalMs = 1_000;
+
+/** A transfer fails when the target's free space falls to this reserve, because running services need the space. */
+export const transferReserveBytes = 64 * 1024 ** 2;
 
 /**
  * Flushes a volume that is in use, and returns a time. If a file's change time is earlier than that time, any further
@@ -131,9 +135,12 @@ export async function receiveChanges(
   signal: AbortSignal,
 ): Promise<void> {
   if (request.step === "invalidate") return await invalidateFiles(directory, splitRecords(stream));
+  const budget = await DiskBudget.open(directory, transferReserveBytes);
   const receiveController = new AbortController();
   const results = await Promise.allSettled([
-    receiveVolume(directory, stream, request, signal).finally(() => receiveController.abort()),
+    budget
+      .enforce(signal, (within) => receiveVolume(directory, stream, request, within))
+      .finally(() => receiveController.abort()),
     flushUntil(receiveController.signal, directory, signal),
   ]);
   for (const result of results) if (result.status === "rejected") throw result.reason;

@@ -2,8 +2,8 @@ import { statfs } from "node:fs/promises";
 import { wait } from "../../../base/io/wait.ts";
 
 /*
- * Keeps a restore or verification from filling the disk that running services write to. The size of a loaded dump is
- * unknown in advance, and other writers use the disk too, so the free space is also checked while the job runs.
+ * Keeps a restore, verification or transfer from filling the disk that running services write to. The size of a loaded
+ * dump is unknown in advance, and other writers use the disk too, so the free space is also checked while the job runs.
  */
 
 const maxReserveBytes = 1024 ** 3;
@@ -33,14 +33,14 @@ export class DiskBudget {
   readonly #initial: FreeSpace;
   readonly #reserveBytes: number;
 
-  static async open(directory: string): Promise<DiskBudget> {
-    return new DiskBudget(directory, await readFreeSpace(directory));
+  static async open(directory: string, reserveBytes = maxReserveBytes): Promise<DiskBudget> {
+    return new DiskBudget(directory, await readFreeSpace(directory), reserveBytes);
   }
 
-  private constructor(directory: string, initial: FreeSpace) {
+  private constructor(directory: string, initial: FreeSpace, reserveBytes: number) {
     this.#directory = directory;
     this.#initial = initial;
-    this.#reserveBytes = Math.min(maxReserveBytes, initial.bytes * reserveShare);
+    this.#reserveBytes = Math.min(reserveBytes, initial.bytes * reserveShare);
   }
 
   /** Whether the reserve is large enough to stop even a fast writer in time. */
