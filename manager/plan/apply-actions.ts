@@ -9,7 +9,7 @@ import { omitClaims } from "../../model/http/omit-claims.ts";
 import { parseRoutes } from "../../model/http/route.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
-import { getStartedAt } from "../../model/labels/stopped.ts";
+import { getStartedAt, keepRunning } from "../../model/labels/stopped.ts";
 import type { Network } from "../../model/network/network.ts";
 import { isCanaryPhase, isHeld, isReplica } from "../../model/release/hold.ts";
 import { withUpdateStatus } from "../../model/release/transitions.ts";
@@ -236,7 +236,7 @@ function rollBack(
     ...movedClaims.map(({ host, path }) => `${host}${path} stays with the service that took it over`),
   ];
   const target = keepCurrentReplicas(
-    notices.length === 0 ? previousSpec : { ...previousSpec, Labels: labels },
+    keepRunning(notices.length === 0 ? previousSpec : { ...previousSpec, Labels: labels }, service.spec),
     service,
   );
   const failedService = { ...service, updateStatus: paused };

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { switchLabel } from "./takeover.ts";
 
 /** Service label: `true` stops the tasks but keeps the spec, including the replica count. */
 export const stoppedLabel = "skein.stopped";
@@ -13,6 +14,15 @@ export function isStopped({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
 export function withStoppedLabel(spec: ServiceSpec, stopped: boolean): ServiceSpec {
   const { [stoppedLabel]: _, ...otherLabels } = spec.Labels;
   return { ...spec, Labels: stopped ? { ...otherLabels, [stoppedLabel]: "true" } : otherLabels };
+}
+
+/**
+ * Returns the target of a rollback without the label if the service is running, because a rollback must not cause an
+ * outage. A temporary spec of `skein takeover` is not meant to run, and stays unchanged.
+ */
+export function keepRunning(target: ServiceSpec, current: SharedSpec): ServiceSpec {
+  const wouldStop = isStopped(target) && !isStopped(current) && target.Labels[switchLabel] === undefined;
+  return wouldStop ? withStoppedLabel(target, false) : target;
 }
 
 /** Returns the new `startedAt` field if this spec change starts a stopped service. */

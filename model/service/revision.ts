@@ -4,7 +4,7 @@ import { limits } from "../../base/limit.ts";
 import { getUpdateFailure, withRegistryBoundAuth } from "../compat/services.ts";
 import { parseAutoscale, withReplicas } from "../labels/features/autoscaling.ts";
 import { dependsOnLabel } from "../labels/stack.ts";
-import { withStoppedLabel } from "../labels/stopped.ts";
+import { isStopped, keepRunning, withStoppedLabel } from "../labels/stopped.ts";
 import { getRequestedService } from "../release/hold.ts";
 import { recordRollback } from "./follow.ts";
 import { isSameRegistry } from "./registry-auth.ts";
@@ -53,17 +53,18 @@ export function listRevisions(service: Service): readonly Revision[] {
 }
 
 /**
- * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a restart, returns
- * the spec of the previous revision instead.
+ * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a start or restart,
+ * returns the spec of the previous revision instead.
  */
 export function getRollbackTarget(service: Service): TargetRevision | undefined {
-  const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
-  if (spec === undefined) return undefined;
+  const { previousSpec, previousSpecVersion: specVersion = service.specVersion } = service;
+  if (previousSpec === undefined) return undefined;
+  const spec = keepRunning(previousSpec, service.spec);
   const { number } = getCurrentRevision(service);
   const before = service.revisions?.findLast((revision) => revision.number < number && revision.wasHeld !== true);
   return before !== undefined &&
     isSame(withoutRestartAndOrder(getRequestedService(service).spec), withoutRestartAndOrder(spec))
-    ? before
+    ? { ...before, spec: withStoppedLabel(before.spec, isStopped(spec)) }
     : { spec, specVersion };
 }
 

@@ -14,7 +14,8 @@ import { updateService } from "./service.ts";
 const maxWarnings = 10;
 
 /**
- * Stops or starts a service. This is not a service update, so the previous spec and any running update are unaffected.
+ * Stops or starts a service. This is not a service update, so any running update is unaffected. The previous spec gets
+ * the label too, because a rollback must not undo this command.
  */
 export function stopService(
   draft: Draft,
@@ -31,6 +32,7 @@ export function stopService(
   draft.put("service", {
     ...service,
     spec,
+    ...(service.previousSpec && { previousSpec: withStoppedLabel(service.previousSpec, stopped) }),
     ...getStartedAt(service.spec, spec, now),
     ...getResumedJobFields(service, spec, now),
     ...(stopped && getStoppedSlots(draft, service)),
