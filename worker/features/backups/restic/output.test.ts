@@ -8,3 +8,8 @@ test("says how to continue when restic cannot decrypt a blob", () => {
   );
   expect(new ResticError("dump", 1, "connection refused").message).not.toContain("damaged");
 });
+
+test("says how to continue when a data file is missing from the repository", () => {
+  const details = "ignoring error for /_data/big: StreamPack: file does not exist";
+  expect(new ResticError("restore", 1, details).message).toContain("the repository is damaged");
+});
