@@ -39,12 +39,19 @@ const isIntact = (holder: TestNode, content: Buffer): boolean =>
 const countRequests = (content: Buffer): number =>
   node.requests.filter(({ digest }) => digest === digestOf(content)).length;
 
+const compressInFrames = (content: Buffer): readonly Buffer[] =>
+  [content.subarray(0, 100), content.subarray(100, 300_000), content.subarray(300_000)].map((part) =>
+    zstdCompressSync(part),
+  );
+
 describe("uploads", () => {
   test.each([
     ["none", base],
     ["gzip", gzipSync(base)],
     ["gzip", Buffer.concat([gzipSync(base), Buffer.alloc(512)])], // Some tools pad the file with zeros.
     ["zstd", zstdCompressSync(base)],
+    // The format zstd:chunked has a frame for each file, and skippable frames with metadata.
+    ["zstd", Buffer.concat([...compressInFrames(base), Buffer.from("502a4d18020000007b7d", "hex")])],
   ])("computes the diff ID of a layer with compression %s", async (compression, blob) => {
     const receipt = { digest: digestOf(blob), size: blob.length, diffId: digestOf(base), compression };
     expect(await node.upload(blob, { computeDiffId: true })).toEqual(receipt);
@@ -76,6 +83,14 @@ describe("uploads", () => {
       code: "BAD_REQUEST",
       message: expect.stringContaining("not valid gzip"),
     });
+  });
+
+  test.each([
+    ["other data", Buffer.from("other data")],
+    ["a truncated frame", zstdCompressSync(top).subarray(0, 100)],
+  ])("rejects a layer when %s follows its first zstd frame", async (_, rest) => {
+    const upload = node.upload(Buffer.concat([zstdCompressSync(top), rest]), { computeDiffId: true });
+    await expect(upload).rejects.toThrow("not valid zstd");
   });
 
   test("leaves no file when the upload is interrupted", async () => {

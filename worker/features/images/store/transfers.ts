@@ -1,28 +1,15 @@
 import { createHash } from "node:crypto";
-import { type Duplex, PassThrough, type Readable, type Transform } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import { createGunzip, createZstdDecompress } from "node:zlib";
+import { addAbortSignal, type Duplex, PassThrough, type Readable } from "node:stream";
 import { getErrorMessage, invalid, SkeinError } from "../../../../base/error.ts";
 import { type BlobReceipt, copyChunks, writeChunks } from "../../../../base/io/blob-channel.ts";
 import { countStreamedBytes } from "../../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../../model/image/image.ts";
 import type { BlobStore } from "./blob-store.ts";
+import { compressions } from "./decompress.ts";
 
 /* The server side of the blob transfer channels. See base/io/blob-channel.ts for the wire format. */
 
-interface Compression {
-  readonly name: "gzip" | "zstd";
-  /** The first bytes of a compressed file, in hexadecimal. */
-  readonly magic: string;
-  createDecompressor(): Transform;
-}
-
-const chunkSize = 128 * 1024;
 const magicBytes = 4;
-const compressions: readonly Compression[] = [
-  { name: "gzip", magic: "1f8b08", createDecompressor: () => createGunzip({ chunkSize }) },
-  { name: "zstd", magic: "28b52ffd", createDecompressor: () => createZstdDecompress({ chunkSize }) },
-];
 
 /** Sends a blob to another node. The leader has already checked that the node is allowed to read the blob. */
 export async function serveDownload(store: BlobStore, body: unknown, stream: Duplex): Promise<void> {
@@ -75,16 +62,15 @@ async function inspectLayer(
   const compression = compressions.find(({ magic }) => start.toString("hex", 0, magicBytes).startsWith(magic));
   if (compression === undefined) return undefined;
   const hash = createHash("sha256");
-  const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
-    for await (const chunk of chunks) {
+  async function* readAll(): AsyncGenerator<Buffer> {
+    yield start;
+    yield* addAbortSignal(signal, layer);
+  }
+  try {
+    await compression.decompress(readAll(), (chunk) => {
       hash.update(chunk);
       countStreamedBytes(2 * chunk.length); // Count the bytes twice, to account for the compressed input as well.
-    }
-  };
-  try {
-    const decompressor = compression.createDecompressor();
-    decompressor.write(start);
-    await pipeline(layer, decompressor, hashChunks, { signal });
+    });
   } catch (error) {
     if (signal.aborted) throw error;
     const reason = `the layer is not valid ${compression.name} data: ${getErrorMessage(error)}`;
