@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -78,6 +78,16 @@ test("workers and CLI subcommands load only the code that they need", () => {
   const start = listLoadedSources("cli/main.cjs");
   expect(start).toContain("cli/run.ts");
   expect(start.filter((source) => /^node_modules|^cli(ent)?\/(stack|compose)\//.test(source))).toEqual([]);
+});
+
+test("a manager loads only the npm packages that every cluster needs", () => {
+  const features = globSync("manager/features/*/manager.cjs", { cwd: built });
+  const files = ["daemon/main.cjs", "daemon/start.cjs", "manager/io/manager.cjs", ...features];
+  const sources = files.flatMap((file) => listLoadedSources(file));
+  const packages = sources.flatMap((source) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source)?.[1] ?? []);
+  // Fastify and gRPC account for nearly all of these packages. Import any other package when it is first needed.
+  expect(packages).toContain("fastify");
+  expect(new Set(packages).size, [...new Set(packages)].join(" ")).toBeLessThanOrEqual(50);
 });
 
 test("`service ls` loads four files, and none of the slow built-in modules", async () => {

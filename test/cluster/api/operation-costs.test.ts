@@ -1,7 +1,9 @@
+import { open } from "node:fs/promises";
 import { TLSSocket } from "node:tls";
 import { afterEach, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { realFiles } from "../../../raft/io/files.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
@@ -18,37 +20,50 @@ afterEach(() => {
 
 /** Counts are averaged over this many operations and rounded, so that a few background writes do not change them. */
 const operations = 40;
+/** Clients pin an image to its digest by default. A task with only a tag also checks the tag. */
+const image = `busybox@sha256:${"0".repeat(64)}`;
 
 async function createService(via: TestNode, Name: string, Replicas: number): Promise<void> {
-  const spec = { Name, TaskTemplate: { ContainerSpec: { Image: "busybox" } }, Mode: { Replicated: { Replicas } } };
+  const spec = { Name, TaskTemplate: { ContainerSpec: { Image: image } }, Mode: { Replicated: { Replicas } } };
   const { status } = await via.request("POST", "/services/create", spec);
   expect(status).toBe(201);
 }
 
 async function countPerOperation(leader: TestNode, operation: (index: number) => Promise<unknown>) {
   const getLastIndex = (): number => assertPresent(leader.node.state().lastLogEntry, "the last entry").index;
+  await using file = await open(import.meta.filename);
+  const fileHandle: typeof file = Object.getPrototypeOf(file);
   const before = getLastIndex();
-  const spies = [
-    vi.spyOn(realFiles, "fdatasync"),
-    vi.spyOn(TLSSocket.prototype, "getPeerCertificate"),
-    vi.spyOn(AbortSignal, "timeout"),
-  ];
+  const spies = {
+    fsyncs: [vi.spyOn(realFiles, "fdatasync")],
+    // Counted separately, because one more fsync of another kind could hide in the range that the log's fsyncs have.
+    otherFsyncs: [
+      vi.spyOn(realFiles, "fsync"),
+      vi.spyOn(realFiles, "syncDirectory"),
+      vi.spyOn(fileHandle, "sync"),
+      vi.spyOn(fileHandle, "datasync"),
+    ],
+    decodedCertificates: [vi.spyOn(TLSSocket.prototype, "getPeerCertificate")],
+    lingeringTimers: [vi.spyOn(AbortSignal, "timeout")],
+  };
   for (let index = 0; index < operations; index += 1) await operation(index);
-  const counts = [getLastIndex() - before, ...spies.map((spy) => spy.mock.calls.length)];
+  const counts = Object.entries(spies).map(([name, group]) => {
+    const calls = group.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
+    return [name, Math.round(calls / operations)] as const;
+  });
   vi.restoreAllMocks();
-  const [entries, fsyncs, decodedCertificates, lingeringTimers] = counts.map((count) => Math.round(count / operations));
-  return { entries, fsyncs, decodedCertificates, lingeringTimers };
+  return Object.fromEntries([["entries", Math.round((getLastIndex() - before) / operations)], ...counts]);
 }
 
 test("a write costs one Raft entry and one fsync per manager, and a read costs neither", async () => {
   const managers = await startSwarm(cluster, 3, 0);
   const leader = assertPresent(managers[0], "the first manager");
-  const none = { entries: 0, fsyncs: 0, decodedCertificates: 0, lingeringTimers: 0 };
+  const none = { entries: 0, fsyncs: 0, otherFsyncs: 0, decodedCertificates: 0, lingeringTimers: 0 };
   for (const via of managers.slice(0, 2)) {
     const { fsyncs, ...write } = await countPerOperation(leader, (index) =>
       createService(via, `${via.name}-${index}`, 0),
     );
-    expect(write).toEqual({ entries: 1, decodedCertificates: 0, lingeringTimers: 0 });
+    expect(write).toEqual({ entries: 1, otherFsyncs: 0, decodedCertificates: 0, lingeringTimers: 0 });
     // A follower that falls behind stores several entries with one fsync, but a quorum stores each entry first.
     expect([2, 3]).toContain(fsyncs);
     const read = async (): Promise<void> =>
@@ -57,14 +72,18 @@ test("a write costs one Raft entry and one fsync per manager, and a read costs n
   }
 });
 
-test("starting a task changes the engine with two calls", async () => {
+test("starting a task costs one create, one start and one inspect request to the engine", async () => {
   const manager = assertPresent((await startSwarm(cluster, 1, 0))[0], "the manager");
+  manager.engine.images.add(image);
+  // `engine.calls` lists only the calls that change something. The real engine client answers `info` from a cache.
+  const spies = Object.entries(Object.getOwnPropertyDescriptors(MemoryEngine.prototype))
+    .filter(([name, { value }]) => name !== "constructor" && name !== "info" && typeof value === "function")
+    .map(([name]) => [name, vi.spyOn(manager.engine, name as "ping")] as const); // Any method's name fits here.
   await createService(manager, "web", operations);
   await until("the tasks to run", async () => {
     const [service] = (await manager.request("GET", "/services?status=true")).body;
     return service.ServiceStatus.RunningTasks === operations;
   });
-  const calls = Object.entries(Object.groupBy(manager.engine.calls, (call) => call.split(" ")[0] ?? ""));
-  const perTask = calls.map(([name, all = []]) => [name, Math.round(all.length / operations)] as const);
-  expect(Object.fromEntries(perTask.filter(([, count]) => count > 0))).toEqual({ create: 1, start: 1 });
+  const perTask = spies.map(([name, spy]) => [name, Math.round(spy.mock.calls.length / operations)] as const);
+  expect(Object.fromEntries(perTask.filter(([, count]) => count > 0))).toEqual({ create: 1, start: 1, inspect: 1 });
 });
