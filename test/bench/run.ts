@@ -52,7 +52,6 @@ const skeinBenchmarks: Benchmarks = [
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
-  ["volumes", volumeMoves(words)],
   ["ingress: requests", requestsPerCpuSecond(rounds, commits)],
   ["ingress: routes", manyRoutes],
 ];
@@ -65,11 +64,13 @@ const comparisonBenchmarks: Benchmarks = [
   ...swarmComparisons(rounds),
   ["swarm: CPU with 250 tasks", compareCpuWithTasks],
   ["swarm: throughput", throughput(rounds)],
-  ["delivery", delivery(rounds, () => images)],
+  ["swarm: delivery", delivery(rounds, () => images)],
 ];
+/** The reference for a volume move is rsync, so this part of `-- swarm` runs last, without the Docker Swarm lab. */
+const finalBenchmarks: Benchmarks = [["swarm: volumes", volumeMoves(words)]];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
 for (const arg of selected) {
-  const names = [...skeinBenchmarks, ...comparisonBenchmarks].map(([name]) => name);
+  const names = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
     exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
 }
@@ -95,6 +96,8 @@ try {
   // Start the Docker Swarm lab after the benchmarks above have finished, so that it does not affect their results.
   if (comparisons.length > 0) await startSwarm({ images, steps });
   rows.push(...(await runAll(comparisons)));
+  await swarmCluster.lab.down();
+  rows.push(...(await runAll(finalBenchmarks.filter(isBenchmarkSelected))));
   print(rows);
 } finally {
   await downAll();
