@@ -1,5 +1,4 @@
 import type { Service, ServiceCreateResponse, Task } from "../../model/api/responses.ts";
-import { isReservation } from "../../model/http/reservation.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { type PinnedImage, pinImage, withImage } from "../api/image.ts";
@@ -7,6 +6,12 @@ import type { ServiceSpec } from "../api/service-spec.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { type Handover, listHandovers } from "../compose/convert/route-handover.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
+import {
+  describeReservation,
+  filterReservations,
+  listReservations,
+  listUnusedReservations,
+} from "../compose/convert/route-reservations.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
@@ -23,7 +28,6 @@ import { withTag } from "../text/image.ts";
 import { withAuthDependencies } from "./forward-auth.ts";
 import { removeIfExists } from "./remove.ts";
 import { requireFirstSteps, withHandoverDependencies } from "./route-handover.ts";
-import { listReservations, warnAboutReservations } from "./route-reservations.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 
 /** The progress of a deploy. */
@@ -101,7 +105,8 @@ export async function deployServices(
     );
     throw error;
   }
-  if ([...reservations, ...existingSpecs].some(isReservation)) await removeReservations(context, stack, allSpecs);
+  if (reservations.length > 0 || filterReservations([...existingServices.values()]).length > 0)
+    await removeReservations(context, stack, allSpecs);
   return [...waitTargets.values()];
 }
 
@@ -156,18 +161,17 @@ async function deployInOrder(
   return true;
 }
 
-/** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */
+function warnAboutReservations({ terminal }: ClientContext, reservations: readonly ServiceSpec[]): void {
+  for (const spec of reservations) terminal.warn(`${describeReservation(spec)}\n`);
+}
+
 async function removeReservations(
   { api, terminal }: ClientContext,
   stack: string,
   specs: readonly ServiceSpec[],
 ): Promise<void> {
-  const services = await listStackServices(api, stack);
-  const deployed = services.map(({ Spec }) => Spec).filter(({ Name }) => specs.some((spec) => spec.Name === Name));
-  const neededNames = listReservations(specs, deployed).map(({ Name }) => Name);
-  for (const { ID, Spec } of services) {
-    if (!isReservation(Spec) || Spec.Labels[namespaceLabel] !== stack || neededNames.includes(Spec.Name)) continue;
-    if (deployed.includes(Spec)) continue;
+  for (const { ID, Spec } of listUnusedReservations(await listStackServices(api, stack), specs)) {
+    if (Spec.Labels[namespaceLabel] !== stack) continue;
     terminal.printLine(`Removing service ${Spec.Name}`);
     await removeIfExists(api, `/services/${ID}`);
   }

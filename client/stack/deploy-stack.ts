@@ -1,7 +1,8 @@
 import type { Service } from "../../model/api/responses.ts";
-import { isReservation } from "../../model/http/reservation.ts";
+import { sortForRemoval } from "../compose/convert/removal-order.ts";
 import { listHandovers } from "../compose/convert/route-handover.ts";
 import { listAuthServices } from "../compose/convert/route-references.ts";
+import { filterReservations } from "../compose/convert/route-reservations.ts";
 import { formatStackUrls, sharesRouteHost } from "../compose/convert/route-urls.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
@@ -11,7 +12,7 @@ import { listStackServices } from "./deploy-services.ts";
 import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
-import { removeIfExists, sortForRemoval } from "./remove.ts";
+import { removeIfExists } from "./remove.ts";
 import { stopPredecessors, withHandoverDependencies } from "./route-handover.ts";
 import { suggestRoutes } from "./traefik.ts";
 
@@ -101,11 +102,10 @@ export function findOrphanedServices(
   { stack, compose, disabled }: StackRequest,
 ): readonly Service[] {
   const kept = new Set([...Object.keys(compose.services ?? {}), ...disabled].map((key) => `${stack}_${key}`));
+  for (const { Spec } of filterReservations(services)) kept.add(Spec.Name);
   // Check the stack label again. If the daemon ignored the filter, this command would otherwise remove the services of
   // other stacks.
-  return services.filter(
-    ({ Spec }) => !kept.has(Spec.Name) && !isReservation(Spec) && Spec.Labels[namespaceLabel] === stack,
-  );
+  return services.filter(({ Spec }) => !kept.has(Spec.Name) && Spec.Labels[namespaceLabel] === stack);
 }
 
 /**

@@ -1,9 +1,8 @@
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
-import { isReservation } from "../../model/http/reservation.ts";
-import { findLabeledRoute, listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
+import { sortForRemoval } from "../compose/convert/removal-order.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
@@ -84,27 +83,6 @@ export async function listStackObjects(api: Api, stack: string): Promise<readonl
     ...configs.map(({ ID, Spec }) => toStackObject("config", ID, Spec)),
     ...networks.map((network) => toStackObject("network", network.Id, network)),
   ];
-}
-
-/** Moves a service back while a less restricted route of the remaining services would get its protected URLs. */
-export function sortForRemoval(services: readonly Service[]): readonly Service[] {
-  const remaining = new Map(
-    services.filter(({ Spec }) => !isReservation(Spec)).map((each) => [each, listLabeledRoutes(each.Spec.Labels)]),
-  );
-  const isSafe = (service: Service): boolean => {
-    const others = [...remaining].flatMap(([other, routes]) => (other === service ? [] : routes));
-    return listWeakenedUrls(remaining.get(service) ?? [], others).every(
-      ({ host, path, source }) => findLabeledRoute([source, ...others], host, path) !== source,
-    );
-  };
-  const sorted: Service[] = [];
-  for (;;) {
-    const candidates = [...remaining.keys()];
-    const next = candidates.find(isSafe) ?? candidates[0];
-    if (next === undefined) return [...sorted, ...services.filter(({ Spec }) => isReservation(Spec))];
-    sorted.push(next);
-    remaining.delete(next);
-  }
 }
 
 /** Returns an error message for each object that could not be removed. */

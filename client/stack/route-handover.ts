@@ -1,8 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
-import { isHttpLabel } from "../../model/http/route.ts";
 import type { Api } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
-import type { Handover } from "../compose/convert/route-handover.ts";
+import { getRouteLabels, type Handover } from "../compose/convert/route-handover.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { getStartOrder } from "../compose/schema/depends-on.ts";
 import type { ClientContext } from "../context.ts";
@@ -58,8 +57,6 @@ export async function requireFirstSteps(
   handovers: readonly Handover[],
   specs: readonly ServiceSpec[],
 ): Promise<void> {
-  const getRouteLabels = ({ Labels }: Pick<ServiceSpec, "Labels">) =>
-    Object.fromEntries(Object.entries(Labels).filter(([label]) => isHttpLabel(label)));
   for (const spec of specs) {
     const handover = handovers.find(({ first }) => first === spec.Name);
     if (handover === undefined) continue;

@@ -1,4 +1,5 @@
 import { isReservation } from "../../../model/http/reservation.ts";
+import { isHttpLabel } from "../../../model/http/route.ts";
 import {
   findLabeledRoute,
   findServingRoute,
@@ -75,4 +76,8 @@ function listUrlHandovers(
     })
     .filter(({ first, last }) => first !== last)
     .map((order) => ({ ...order, url: host + path, successor: successor.name }));
+}
+
+export function getRouteLabels({ Labels }: NamedLabels): NamedLabels["Labels"] {
+  return Object.fromEntries(Object.entries(Labels).filter(([label]) => isHttpLabel(label)));
 }

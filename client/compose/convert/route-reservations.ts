@@ -1,5 +1,6 @@
-import { getReservationName, isReservation } from "../../model/http/reservation.ts";
-import { getRouteLabel } from "../../model/http/route.ts";
+import type { Service } from "../../../model/api/responses.ts";
+import { getReservationName, isReservation } from "../../../model/http/reservation.ts";
+import { getRouteLabel } from "../../../model/http/route.ts";
 import {
   findLabeledRoute,
   hasUrl,
@@ -8,10 +9,9 @@ import {
   listAccessLabels,
   listLabeledRoutes,
   listUrls,
-} from "../../model/http/serving-route.ts";
-import type { ServiceSpec } from "../api/service-spec.ts";
-import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
-import type { ClientContext } from "../context.ts";
+} from "../../../model/http/serving-route.ts";
+import type { ServiceSpec } from "../../api/service-spec.ts";
+import { imageLabel, namespaceLabel } from "./stack-plan.ts";
 
 type NamedLabels = Pick<ServiceSpec, "Name" | "Labels">;
 
@@ -47,15 +47,29 @@ export function listReservations(
   });
 }
 
-/** Tells the user about the reservations that a failed deploy leaves behind. */
-export function warnAboutReservations({ terminal }: ClientContext, reservations: readonly ServiceSpec[]): void {
-  for (const { Name, Labels } of reservations) {
-    const urls = listLabeledRoutes(Labels).flatMap(({ route }) => route.hosts.map((host) => host + route.path));
-    terminal.warn(
-      `service ${Name} responds to ${urls.join(", ")} with the maintenance page as long as the protected route is missing. ` +
-        "The next successful deploy removes that service\n",
-    );
-  }
+/** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */
+export function listUnusedReservations(
+  services: readonly Service[],
+  specs: readonly ServiceSpec[],
+): readonly Service[] {
+  const deployed = services.map(({ Spec }) => Spec).filter(({ Name }) => specs.some((spec) => spec.Name === Name));
+  const neededNames = listReservations(specs, deployed).map(({ Name }) => Name);
+  return filterReservations(services).filter(
+    ({ Spec }) => !neededNames.includes(Spec.Name) && !deployed.includes(Spec),
+  );
+}
+
+export function filterReservations(services: readonly Service[]): readonly Service[] {
+  return services.filter(({ Spec }) => isReservation(Spec));
+}
+
+/** Returns the warning for a reservation that a failed deploy leaves behind. */
+export function describeReservation({ Name, Labels }: ServiceSpec): string {
+  const urls = listLabeledRoutes(Labels).flatMap(({ route }) => route.hosts.map((host) => host + route.path));
+  return (
+    `service ${Name} responds to ${urls.join(", ")} with the maintenance page as long as the protected route is missing. ` +
+    "The next successful deploy removes that service"
+  );
 }
 
 function isProtected({ labels, route }: LabeledRoute): boolean {
