@@ -14,8 +14,8 @@ export async function createsPerSecond(): Promise<readonly Row[]> {
   const following = managerNames.find((host) => host !== leading) ?? leading;
   const rows: Row[] = [];
   for (const clients of [1, 8, 32]) {
-    const onLeader = await measure(leading, clients);
-    const onFollower = await measure(following, clients);
+    const onLeader = await measureCreates(leading, clients);
+    const onFollower = await measureCreates(following, clients);
     rows.push({
       what: `creates per second, ${clients} clients`,
       result: `${onLeader.perSecond.toFixed(0)}/s`,
@@ -25,7 +25,10 @@ export async function createsPerSecond(): Promise<readonly Row[]> {
   return rows;
 }
 
-async function measure(host: string, clients: number): Promise<{ perSecond: number; p50: number; p99: number }> {
+export async function measureCreates(
+  host: string,
+  clients: number,
+): Promise<{ perSecond: number; p50: number; p99: number }> {
   const rest = new RestClient(lab.host(host).skeinSocket, clients);
   const count = clients === 1 ? perRun / 3 : perRun;
   const times: number[] = [];

@@ -97,7 +97,8 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   const details = (name: string, rest: readonly number[]): string => {
     // Compute the ratio per round, because background load affects all three runs of a round equally.
     const ratios = times.skein.map((seconds, round) => seconds / (rest[round] ?? Number.NaN));
-    return `${name} ${quantile(rest, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${range(ratios)})`;
+    const spread = `${range(ratios)}, first round ${ratios[0]?.toFixed(2)}`;
+    return `${name} ${quantile(rest, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${spread})`;
   };
   return {
     what: scenario.name,

@@ -1,9 +1,10 @@
 import { wait } from "../../../base/io/wait.ts";
 import type { HostPlan } from "../../../deploy/lab/plan.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
-import { eventually } from "../../e2e/harness/cluster.ts";
+import { eventually, leader as findLeader, waitUntilHealthy } from "../../e2e/harness/cluster.ts";
 import * as features from "../../e2e/harness/feature-stack.ts";
 import { findManagers, skeinCluster, swarmCluster } from "../cluster.ts";
+import { measureCreates } from "../creates.ts";
 import { Deployment } from "../deployment.ts";
 import { cpuSecondsWithChildren, residentMb } from "../process-cost.ts";
 import type { Row } from "../run.ts";
@@ -29,7 +30,7 @@ export async function compareNewLeaders(): Promise<readonly Row[]> {
   return [cpu, memory];
 }
 
-/** Uses every feature, and compares each manager's memory afterwards with its memory in the new cluster. */
+/** Uses every feature, injects faults, and compares each manager's memory afterwards with its memory in the new cluster. */
 export async function measureMemoryWithFeatures(reportProgress: (text: string) => void): Promise<readonly Row[]> {
   if (idleMb.size === 0) throw new Error('the baseline is missing: select "swarm: overhead"');
   const { leader } = await findManagers(skeinCluster);
@@ -43,20 +44,39 @@ export async function measureMemoryWithFeatures(reportProgress: (text: string) =
   reportProgress("backup, standby copy and move");
   await features.runBackup(leader.name);
   await features.moveDatabase(await features.waitForStandby(0));
+  reportProgress("writes during partitions");
+  await writeDuringPartitions();
   const managers = listManagers().map((host) => ({ host, busyMb: residentMb(findPid(host, "agent")) }));
   reportProgress(`idle for ${releaseSeconds} s`);
   await sleep(releaseSeconds);
+  const lastLeader = await findLeader();
   const rows = managers.map(({ host, busyMb }): Row => {
     const [before = Number.NaN, after] = [idleMb.get(host.name), residentMb(findPid(host, "agent"))];
     const ratio = `ratio ${(after / before).toFixed(2)} (target: at most 1.3)`;
     return {
-      what: `skeind of ${host.name === leader.name ? "the leader" : "a follower"}, ${releaseSeconds} s after using all features`,
+      what: `skeind of ${host.name === lastLeader ? "the leader" : "a follower"}, ${releaseSeconds} s after all features and faults`,
       result: `${after.toFixed(0)} MB`,
       details: `new ${before.toFixed(0)} MB, ${ratio}; right after the use ${busyMb.toFixed(0)} MB`,
     };
   });
   await features.removeFeatureStack();
   return rows;
+}
+
+/** Partitions each manager in turn. A crash would not do, because a restart resets the memory usage. */
+async function writeDuringPartitions(): Promise<void> {
+  const names = listManagers().map(({ name }) => name);
+  for (const name of names) {
+    await skeinCluster.lab.cut(name);
+    const others = names.filter((other) => other !== name);
+    const leader = await eventually("a leader in the majority", async () => {
+      const found = await findLeader(others);
+      return found !== name && found;
+    });
+    await measureCreates(leader, 8);
+    await skeinCluster.lab.heal(name);
+    await waitUntilHealthy();
+  }
 }
 
 export async function compareCpuWithTasks(): Promise<readonly Row[]> {
