@@ -267,5 +267,18 @@ describe("restic", () => {
     const id = node.assign({ kind: "commit", snapshotIds: ["0123abcd"] });
     await until("the job to wait", async () => (await node.poll(id, 20)).message?.includes("process 7 on w9") === true);
     expect(existsSync(`${node.directory}/unlocked`)).toBe(false);
+    const expiry = new Date(Date.parse(JSON.parse(lock).time) + 30 * 60_000).toISOString().slice(0, 19);
+    expect((await node.poll(id, 20)).message).toContain(`Skein removes the lock automatically at ${expiry}Z`);
+  });
+
+  test("reports the cause only once when restic has retried its writes to a full target", async () => {
+    const cause = 'Write: sftp: "Failure" (SSH_FX_FAILURE)';
+    const retries = `for n in 1 2 3 4 5 6 7 8 9; do echo "Save(<data/b74a$n>) returned error, retrying after $n.2s:" '${cause}' >&2; done`;
+    fakeBackup(`${retries}; echo 'Fatal: unable to save snapshot: ${cause}' >&2; exit 1`);
+    expect((await node.run(live)).error).toBe(
+      `restic backup failed with exit code 1: unable to save snapshot: ${cause}`,
+    );
+    fakeBackup(`${retries}; echo 'Fatal: context canceled' >&2; exit 1`);
+    expect((await node.run(live)).error).toBe(`restic backup failed with exit code 1: ${cause}; context canceled`);
   });
 });

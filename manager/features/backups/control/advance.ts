@@ -89,8 +89,11 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   const timeoutMs = getTimeoutMs(draft, run);
   // Fail the run if the clock was set back, because the run's deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
-  if (now >= startedAt + timeoutMs)
-    return end(draft, run, now, `the run did not finish within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
+  if (now >= startedAt + timeoutMs) {
+    const cause = run.waitingFor === undefined ? "" : `; it was ${run.waitingFor}`;
+    const limit = `${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`;
+    return end(draft, run, now, `the run did not finish within ${limit}${cause}`);
+  }
   if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
   const resumeAt = run.heldAt + getDowntimeLimit(replica, run);
   if (now >= resumeAt || !isStoppedByRun(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));

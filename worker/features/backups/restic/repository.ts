@@ -228,10 +228,14 @@ export class Repository {
       } catch (error) {
         if (!isLocked(error)) throw error;
       }
-      const lockHolder = await removeStaleLocks(restic, clock.now(), signal);
+      let lockHolder = await removeStaleLocks(restic, clock.now(), signal);
       if (lockHolder === undefined && attempt === 0) continue;
-      onWait(lockHolder ?? "the repository is locked");
-      await wait(lockRetryMs, signal);
+      // Keep the reason until the lock is gone, because the leader adds it to errors about this run.
+      do {
+        onWait(lockHolder ?? "the repository is locked");
+        await wait(lockRetryMs, signal);
+        lockHolder = await removeStaleLocks(restic, clock.now(), signal);
+      } while (lockHolder !== undefined);
       onWait(undefined);
     }
   }

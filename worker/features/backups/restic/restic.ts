@@ -119,6 +119,7 @@ export class Restic {
   async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
+    let hasRetried = false;
     const permanentFailure = new AbortController();
     const formatErrorDetails = (): string => this.#redact(errors.join("; "));
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
@@ -142,17 +143,17 @@ export class Restic {
         const message = parseMessage(line);
         if (message !== undefined) onMessage?.(message);
         const text = formatErrorLine(line).slice(0, 500);
-        if (text !== "" && !errors.includes(text)) errors.push(text);
-        if (errors.length > maxErrorLines) errors.shift();
         const cause = parseRetryCause(text);
+        addErrorLine(errors, cause ?? text);
         if (cause === undefined) return;
+        hasRetried = true;
         const permanentError = toPermanentError(args[0] ?? "", this.#redact(text));
         if (permanentError === undefined) this.#onRetry?.(this.#redact(cause));
         else permanentFailure.abort(permanentError);
       },
       signal: AbortSignal.any([signal, permanentFailure.signal]),
     })
-      .finally(() => this.#onRetry?.(undefined))
+      .finally(() => hasRetried && this.#onRetry?.(undefined))
       .catch((error: unknown) => {
         // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
         // warnings are the only place where the cause appears.
@@ -170,6 +171,18 @@ export class Restic {
   #redact(text: string): string {
     return this.#secrets.reduce((result, secret) => result.replaceAll(secret, "[redacted]"), text);
   }
+}
+
+/** Adds a line, unless another line already contains it. restic repeats a cause for every file and every retry. */
+function addErrorLine(lines: string[], text: string): void {
+  // A cause can contain the name of the repository file, which is a hash.
+  const contains = (outer: string, inner: string): boolean => withoutHashes(outer).includes(withoutHashes(inner));
+  if (text === "" || lines.some((line) => contains(line, text))) return;
+  lines.splice(0, lines.length, ...[...lines.filter((line) => !contains(text, line)), text].slice(-maxErrorLines));
+}
+
+function withoutHashes(text: string): string {
+  return text.replace(/(\/[0-9a-f]{2})?\/[0-9a-f]{64}[\w-]*/g, "/");
 }
 
 /**
