@@ -110,7 +110,12 @@ function decide(view: OperationView, request: Request, operation: Operation): De
 }
 
 /** Names the operation that is in the way, and says what the user can do. */
-export function describeConflict({ name, cancelCommand }: Operation): string {
+export function describeConflict({ name, cancelCommand, isQueued, waitingFor }: Operation): string {
   const fix = cancelCommand === undefined ? "" : `, or cancel it with "${cancelCommand}"`;
-  return `${name} is in progress: wait for it${fix}`;
+  return `${name} ${describeProgress(isQueued === true, waitingFor)}: wait for it${fix}`;
+}
+
+export function describeProgress(isQueued: boolean, waitingFor: string | undefined): string {
+  if (waitingFor === undefined) return "is in progress";
+  return isQueued ? `has not started, because ${waitingFor}` : `is in progress (${waitingFor})`;
 }

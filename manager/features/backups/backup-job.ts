@@ -8,6 +8,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { type BackupPolicy, backupLabel } from "../../../model/labels/features/backups.ts";
 import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
@@ -73,7 +74,9 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
   if (command !== undefined) {
     if (running === undefined)
-      return { obstacle: "no task is running, so the dump command cannot run: start the service, or scale it up" };
+      return {
+        obstacle: `no task is running, so the dump command cannot run: ${explainMissingTask(view, input, tasks)}`,
+      };
     const taskCommand = running.specVersion === service.specVersion ? command : findOlderDumpCommand(service, running);
     if (taskCommand === undefined)
       return {
@@ -104,6 +107,17 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
     .map(({ id }) => id);
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
+}
+
+function explainMissingTask(view: View, { service, nodeId }: BackupInput, liveTasks: readonly Task[]): string {
+  const { Name, Mode } = service.spec;
+  if (isStopped(service.spec) || Mode.Replicated?.Replicas === 0) return "start the service, or scale it up";
+  const availability = view.node(nodeId)?.spec.Availability ?? "active";
+  const hostname = getNodeName(view, nodeId);
+  if (availability !== "active")
+    return `node ${hostname} is ${availability === "drain" ? "drained" : "paused"}; run "skein node update --availability active ${hostname}", or move the data with "skein service move"`;
+  const error = liveTasks.find(({ status }) => status.error !== undefined)?.status.error;
+  return error ?? `for the cause, run "skein service explain ${Name}"`;
 }
 
 /** A task with an error, such as a missing image, may never start, and must not prevent backups. */

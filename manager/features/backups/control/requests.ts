@@ -3,7 +3,7 @@ import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { type BackupRun, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
-import { admit, describeConflict, type Request } from "../../../../model/operation/overlap.ts";
+import { admit, describeConflict, describeProgress, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { done, requireRow } from "../../../control/check.ts";
@@ -125,9 +125,9 @@ function queueRuns(draft: Draft, runs: readonly NewRun[], context: Context): Com
   return { id: ids.join(","), warnings: [] };
 }
 
-function conflictError({ kind, id, service }: BackupRun): SkeinError {
+function conflictError({ kind, id, service, state, waitingFor }: BackupRun): SkeinError {
   const subject = service === undefined ? "the cluster state" : `service ${service.name}`;
   return new SkeinError("CONFLICT", {
-    reason: `${kind} ${id} of ${subject} is in progress: wait for it, or cancel it`,
+    reason: `${kind} ${id} of ${subject} ${describeProgress(state === "queued", waitingFor)}: wait for it, or cancel it`,
   });
 }

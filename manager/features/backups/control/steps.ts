@@ -20,6 +20,7 @@ import {
   toTagValue,
 } from "../../../../model/backup/stored-backup.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { isLive } from "../../../../model/task/task.ts";
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
 import { abandonReleaseTasks } from "../../../operations/recovery.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
@@ -82,9 +83,24 @@ function failJob(draft: Draft, run: StartedRun, error: string, context: RunConte
   // Removing backups would not help if the node's own disk is full.
   const nodeFix = isNodeOutOfSpace(error) && `free up disk space on node ${run.hostname}`;
   const fix = nodeFix || (isFull && formatFullTargetFix(run));
-  finishRun(draft, run, { ...context, error: fix === false ? error : `${error}; ${fix}` });
+  const explanation = fix || explainInterruptedDump(draft, run, error);
+  finishRun(draft, run, { ...context, error: explanation === undefined ? error : `${error}; ${explanation}` });
   // No backup may succeed until a prune has removed the expired backups and the data of the failed attempts.
   if (isFull) pruneFullTarget(draft, run, context);
+}
+
+/** A dump command is killed when its container stops, and the node then reports only the exit code. */
+function explainInterruptedDump(
+  draft: Draft,
+  { job, nodeId, hostname }: StartedRun,
+  error: string,
+): string | undefined {
+  if (job?.spec.kind !== "dump" || error.startsWith("restic ")) return undefined;
+  const task = draft.task(job.spec.taskId);
+  if (task !== undefined && isLive(task))
+    return error.includes("exited with code 137") ? "the command was killed: check the task's memory limit" : undefined;
+  const cause = draft.node(nodeId)?.spec.Availability === "drain" ? `, because node ${hostname} was drained` : "";
+  return `the task stopped during the backup${cause}: back up the service again when its task is running`;
 }
 
 function withProgress(
