@@ -184,6 +184,22 @@ test.each([
   expect([exitCode, stderr.includes("non-zero exit (1)")]).toEqual([item.exitCode, item.exitCode === 1]);
 });
 
+test("`backup restore` ends with the reason when the task cannot start on its drained node", async () => {
+  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} } };
+  const Err = 'slot 1 has volume data on w2, which is drained; run "skein node update --availability active w2"';
+  respond({
+    restore: { Runs: ["r1"], Plan, Warnings: [] },
+    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
+    "services/db": service,
+    services: [service],
+    tasks: [{ ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "pending", Err } }],
+  });
+  const { exitCode, stderr } = await skein(["backup", "restore", "db"], { host: stub.host, directory });
+  expect(exitCode).toBe(1);
+  expect(stderr).toContain(`task db.1 cannot start: ${Err}`);
+  expect(stderr).toContain("the backup was restored");
+});
+
 test("`backup restore` says that a dump replaces the other files in its volume", async () => {
   const Backup = { ...backup, Snapshots: [{ ID: "0123abcd9999" }] };
   respond({ restore: { Runs: [], Plan: { ...Plan, Backup }, Warnings: [] } });

@@ -104,7 +104,9 @@ async function restoreService(
     restoredAt,
   };
   if ((await waitForServices(context, [target], { quiet: values.quiet })) === 0) return 0;
-  throw new CliError(`the backup was restored, but service ${service} does not keep running with the restored data`);
+  throw new CliError(
+    `the backup was restored, but service ${service} does not start, or does not keep running with the restored data`,
+  );
 }
 
 function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNullable<RunResponse["Plan"]>): string {

@@ -58,6 +58,8 @@ const activeDesiredStates = ["ready", "running", "complete"];
 const exitedStates = ["complete", "failed", "rejected"];
 /** An application may exit once or twice while it waits for another service. */
 const maxExitsAfterRestore = 3;
+/** Matches the reasons why the node with the restored data accepts no task until a user acts. */
+const blockedNodePattern = /, which is (drained|paused|down);|: no suitable node/;
 const defaultMonitorNanos = 5e9;
 
 /** A service that a command waits for. */
@@ -146,6 +148,8 @@ function summarizeReplicas(
     ({ CreatedAt, Status }) => Date.parse(CreatedAt) >= Date.parse(restoredAt) && exitedStates.includes(Status.State),
   );
   const slots = statuses.map((slot) => {
+    if (slot.state === "pending" && !slot.isRunning && blockedNodePattern.test(slot.error))
+      return { ...slot, hasFailedPermanently: true };
     const hasCompleted = slot.state === "complete" && slot.isRunning;
     if (!hasCompleted && exits.length < maxExitsAfterRestore) return slot;
     const error = (!hasCompleted && slot.error) || "the task exited with code 0";
@@ -314,6 +318,8 @@ function evaluateStatus(
       break;
   }
   const failedSlot = slots.find((slot) => slot.hasFailedPermanently);
+  if (failedSlot?.state === "pending")
+    return { kind: "failed", reason: `task ${failedSlot.name} cannot start: ${failedSlot.error}` };
   if (failedSlot !== undefined)
     return { kind: "failed", reason: `task ${failedSlot.name} failed: ${failedSlot.error || failedSlot.state}` };
   if (isScheduled(service)) return { kind: "settled" };
