@@ -3,6 +3,7 @@ import { addressAttemptTimeoutMs } from "../base/connect-timeout.ts";
 import { createTerminal, type Terminal } from "../client/terminal.ts";
 import { createApi } from "./api/client.ts";
 import { completeCommand } from "./commands.ts";
+import { cleanCompileCache } from "./compile-cache.ts";
 import { run } from "./run.ts";
 
 /** Entry point of the `skein` CLI. */
@@ -17,6 +18,7 @@ process.once("SIGINT", () => {
 const completionTimeoutMs = 3_000;
 if (process.argv[2] === completeCommand) setTimeout(() => process.exit(1), completionTimeoutMs).unref();
 
+cleanCompileCache();
 setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptTimeoutMs);
 process.exitCode = 1; // This exit code applies if the event loop becomes empty before the command finishes.
 const command = run(process.argv.slice(2), {
