@@ -12,6 +12,7 @@ import { findUnknownVariables, parseFlags } from "./flags.ts";
 import { configureGarbageCollector } from "./garbage-collector.ts";
 import { checkPlatform } from "./install/platform.ts";
 import { LogHistory } from "./log-history.ts";
+import { pinProgramFiles } from "./program-files.ts";
 import type { Daemon } from "./start.ts";
 
 const activatedSocket = new ActivatedSocket(process.env, process.pid);
@@ -25,10 +26,12 @@ async function main(): Promise<void> {
     return;
   }
   checkPlatform(process);
+  // The entry point is ROOT/daemon/main.ts, or main.cjs in a build.
+  const entryPoint = process.argv[1] ?? "";
+  const root = dirname(dirname(entryPoint));
   if (parsedFlags.kind === "install-systemd") {
     const { installSystemdUnits } = await import("./install/systemd.ts");
-    // The entry point is ROOT/daemon/main.ts, or main.cjs in a build.
-    installSystemdUnits(dirname(dirname(process.argv[1] ?? "")), (line) => process.stdout.write(`${line}\n`));
+    installSystemdUnits(root, (line) => process.stdout.write(`${line}\n`));
     return;
   }
   const { settings } = parsedFlags;
@@ -50,6 +53,7 @@ async function main(): Promise<void> {
     await serveStandbyDns(settings, log);
     return;
   }
+  if (entryPoint.endsWith(".cjs")) pinProgramFiles(root);
   await createDurableDirectory(settings.stateDir);
   // Caches compiled code on disk, which halves the restart time.
   enableCompileCache(join(settings.stateDir, "cache"));

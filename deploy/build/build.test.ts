@@ -72,6 +72,37 @@ test("the built daemon finds the dashboard's files", async () => {
   expect(stdout.trim()).toBe(`${built}/web/`);
 });
 
+test("skeind loads modules of its own build when an upgrade has replaced or removed the files", async () => {
+  const installed = join(directory, "installed");
+  cpSync(built, installed, { recursive: true });
+  // This stub replaces the daemon's components, which would change the host's network.
+  const upgradeAndLoad = `exports.startDaemon = () => {
+    const fs = require("node:fs");
+    fs.rmSync("manager", { recursive: true });
+    fs.rmSync("daemon", { recursive: true });
+    fs.mkdirSync("manager/io", { recursive: true });
+    fs.writeFileSync("manager/io/manager.cjs", "exports.Manager = 'another build';");
+    console.log(typeof require("../manager/io/manager.cjs").Manager);
+    process.exit(0);
+  };`;
+  writeFileSync(join(installed, "daemon/start.cjs"), `\n${upgradeAndLoad}`, { flag: "a" });
+  const command = [process.execPath, "daemon/main.cjs", "--state-dir", join(directory, "state")];
+  const { stdout } = await run(command, { directory: installed, env: { NODE_PATH: join(root, "node_modules") } });
+  expect(stdout).toBe("function\n");
+});
+
+test("the CLI removes the temporary files that a full disk left in its compile cache", async () => {
+  const cache = join(directory, "cache");
+  const runCli = () =>
+    run([process.execPath, join(built, "cli/main.cjs"), "--version"], { env: { NODE_COMPILE_CACHE: cache } });
+  const listCache = () => globSync(`${cache}/*/*`).sort();
+  await runCli();
+  const entries = listCache();
+  writeFileSync(`${entries[0]}.aB3xYz`, "");
+  await runCli();
+  expect(listCache()).toEqual(entries);
+});
+
 test("workers and CLI subcommands load only the code that they need", () => {
   expect(listLoadedSources("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
   expect(listLoadedSources("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
