@@ -1,10 +1,13 @@
-import { finished, pipeline } from "node:stream/promises";
+import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { writeChunks } from "../../../../base/io/blob-channel.ts";
 
-type Decompress = (source: AsyncIterable<Buffer>, onData: (chunk: Buffer) => void) => Promise<void>;
+type DataHandler = (chunk: Buffer) => void | Promise<void>;
 
-interface Compression {
+/** Returns the size of the compressed data, which excludes any padding at the end of the source. */
+type Decompress = (source: AsyncIterable<Buffer>, onData: DataHandler) => Promise<number>;
+
+export interface Compression {
   readonly name: "gzip" | "zstd";
   /** The first bytes of a compressed file, in hexadecimal. */
   readonly magic: string;
@@ -18,35 +21,46 @@ export const compressions: readonly Compression[] = [
   { name: "zstd", magic: "28b52ffd", decompress: decompressZstd },
 ];
 
-function decompressGzip(source: AsyncIterable<Buffer>, onData: (chunk: Buffer) => void): Promise<void> {
-  return pipeline(source, createGunzip({ chunkSize }), async (chunks: AsyncIterable<Buffer>) => {
-    for await (const chunk of chunks) onData(chunk);
-  });
+async function decompressGzip(source: AsyncIterable<Buffer>, onData: DataHandler): Promise<number> {
+  const decompressor = createGunzip({ chunkSize });
+  await pipeline(source, decompressor, (chunks: AsyncIterable<Buffer>) => consume(chunks, onData));
+  return decompressor.bytesWritten;
 }
 
 /**
  * Decompresses all frames, as a Docker Engine does. Node's decompressor silently stops if a frame ends in the middle of
  * a chunk, so the rest of that chunk goes to a new decompressor.
  */
-async function decompressZstd(source: AsyncIterable<Buffer>, onData: (chunk: Buffer) => void): Promise<void> {
-  const create = () =>
-    createZstdDecompress({ chunkSize })
-      .on("data", onData)
-      .on("error", () => undefined); // `writeChunks` or `finished` throws the error.
+async function decompressZstd(source: AsyncIterable<Buffer>, onData: DataHandler): Promise<number> {
+  const create = () => {
+    const stream = createZstdDecompress({ chunkSize });
+    const consumed = consume(stream, onData);
+    consumed.catch(() => undefined); // `writeChunks` or `await consumed` throws the error.
+    return { stream, consumed };
+  };
   let decompressor = create();
+  let size = 0;
   try {
     for await (let chunk of source) {
+      size += chunk.length;
       while (chunk.length > 0) {
-        const consumedBefore = decompressor.bytesWritten;
-        await writeChunks(decompressor, [chunk]);
-        chunk = chunk.subarray(decompressor.bytesWritten - consumedBefore);
+        const consumedBefore = decompressor.stream.bytesWritten;
+        await writeChunks(decompressor.stream, [chunk]);
+        chunk = chunk.subarray(decompressor.stream.bytesWritten - consumedBefore);
         if (chunk.length === 0) break;
-        await finished(decompressor.end());
+        decompressor.stream.end();
+        await decompressor.consumed;
         decompressor = create();
       }
     }
-    await finished(decompressor.end());
+    decompressor.stream.end();
+    await decompressor.consumed;
+    return size;
   } finally {
-    decompressor.destroy();
+    decompressor.stream.destroy();
   }
+}
+
+async function consume(chunks: AsyncIterable<Buffer>, onData: DataHandler): Promise<void> {
+  for await (const chunk of chunks) await onData(chunk);
 }

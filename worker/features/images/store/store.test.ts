@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { gzipSync, zstdCompressSync } from "node:zlib";
+import { gunzipSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SkeinError } from "../../../../base/error.ts";
 import { getEngineImageName } from "../../../../model/image/engine-name.ts";
@@ -48,14 +48,26 @@ describe("uploads", () => {
   test.each([
     ["none", base],
     ["gzip", gzipSync(base)],
-    ["gzip", Buffer.concat([gzipSync(base), Buffer.alloc(512)])], // Some tools pad the file with zeros.
-    ["zstd", zstdCompressSync(base)],
-    // The format zstd:chunked has a frame for each file, and skippable frames with metadata.
-    ["zstd", Buffer.concat([...compressInFrames(base), Buffer.from("502a4d18020000007b7d", "hex")])],
+    ["gzip", Buffer.concat([gzipSync(base.subarray(0, 100)), gzipSync(base.subarray(100))])],
   ])("computes the diff ID of a layer with compression %s", async (compression, blob) => {
     const receipt = { digest: digestOf(blob), size: blob.length, diffId: digestOf(base), compression };
     expect(await node.upload(blob, { computeDiffId: true })).toEqual(receipt);
     expect(isIntact(node, blob)).toBe(true);
+  });
+
+  test.each([
+    ["gzip with padding", Buffer.concat([gzipSync(base), Buffer.alloc(512)])],
+    ["gzip with long padding", Buffer.concat([gzipSync(base), Buffer.alloc(2 * 1024 * 1024)])],
+    ["zstd", zstdCompressSync(base)],
+    // The format zstd:chunked has a frame for each file, and skippable frames with metadata.
+    ["zstd:chunked", Buffer.concat([...compressInFrames(base), Buffer.from("502a4d18020000007b7d", "hex")])],
+  ])("stores a layer as gzip when it is %s, which some engines cannot read", async (_, blob) => {
+    const receipt = await node.upload(blob, { computeDiffId: true });
+    expect(receipt).toMatchObject({ diffId: digestOf(base), compression: "gzip" });
+    expect(receipt.digest).not.toBe(digestOf(blob));
+    const stored = Buffer.concat(await Array.fromAsync(node.store.blobs.read(receipt.digest)));
+    expect(stored).toHaveLength(receipt.size);
+    expect(digestOf(gunzipSync(stored))).toBe(digestOf(base));
   });
 
   test("computes the diff ID without reading the stored layer, however the upload is split", async () => {

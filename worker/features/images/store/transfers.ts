@@ -1,15 +1,23 @@
 import { createHash } from "node:crypto";
 import { addAbortSignal, type Duplex, PassThrough, type Readable } from "node:stream";
+import { createGzip } from "node:zlib";
 import { getErrorMessage, invalid, SkeinError } from "../../../../base/error.ts";
 import { type BlobReceipt, copyChunks, writeChunks } from "../../../../base/io/blob-channel.ts";
 import { countStreamedBytes } from "../../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../../model/image/image.ts";
-import type { BlobStore } from "./blob-store.ts";
-import { compressions } from "./decompress.ts";
+import type { BlobStore, StoredBlob } from "./blob-store.ts";
+import { type Compression, compressions } from "./decompress.ts";
 
 /* The server side of the blob transfer channels. See base/io/blob-channel.ts for the wire format. */
 
 const magicBytes = 4;
+
+interface CompressedLayer {
+  readonly diffId: string;
+  readonly compression: Compression;
+  /** The size without padding. */
+  readonly compressedSize: number;
+}
 
 /** Sends a blob to another node. The leader has already checked that the node is allowed to read the blob. */
 export async function serveDownload(store: BlobStore, body: unknown, stream: Duplex): Promise<void> {
@@ -39,9 +47,34 @@ async function storeLayer(store: BlobStore, source: AsyncIterable<Buffer>, signa
   inspection.catch(() => undefined);
   try {
     const blob = await store.write(copyChunks(source, copy), {});
-    return { ...blob, ...((await inspection) ?? { diffId: blob.digest, compression: "none" }) };
+    const layer = await inspection;
+    if (layer === undefined) return { ...blob, diffId: blob.digest, compression: "none" };
+    // Docker Engine rejects gzip data with padding, and supports zstd only since version 23.
+    const isPortable = layer.compression.name === "gzip" && layer.compressedSize === blob.size;
+    const stored = isPortable ? blob : await storeAsGzip(store, blob, layer.compression, signal);
+    return { ...stored, diffId: layer.diffId, compression: "gzip" };
   } finally {
     copy.destroy();
+  }
+}
+
+/** Stores a gzip copy of a layer. The collector deletes the original blob, because no image refers to it. */
+async function storeAsGzip(
+  store: BlobStore,
+  { digest }: StoredBlob,
+  { decompress }: Compression,
+  signal: AbortSignal,
+): Promise<StoredBlob> {
+  // The error listener is needed because the stream can fail before `store.write` reads it. The read then throws.
+  const gzip = addAbortSignal(signal, createGzip({ level: 3 })).on("error", () => undefined);
+  decompress(store.read(digest), (chunk) => writeChunks(gzip, [chunk])).then(
+    () => gzip.end(),
+    (error: Error) => gzip.destroy(error),
+  );
+  try {
+    return await store.write(gzip, {});
+  } finally {
+    gzip.destroy();
   }
 }
 
@@ -50,10 +83,7 @@ async function storeLayer(store: BlobStore, source: AsyncIterable<Buffer>, signa
  * were forged, an engine would substitute whichever local layer has that ID. Returns undefined if the layer is not
  * compressed.
  */
-async function inspectLayer(
-  layer: Readable,
-  signal: AbortSignal,
-): Promise<Required<Pick<BlobReceipt, "diffId" | "compression">> | undefined> {
+async function inspectLayer(layer: Readable, signal: AbortSignal): Promise<CompressedLayer | undefined> {
   let start = Buffer.alloc(0);
   for await (const chunk of layer.iterator({ destroyOnReturn: false })) {
     start = Buffer.concat([start, chunk]);
@@ -67,16 +97,16 @@ async function inspectLayer(
     yield* addAbortSignal(signal, layer);
   }
   try {
-    await compression.decompress(readAll(), (chunk) => {
+    const compressedSize = await compression.decompress(readAll(), (chunk) => {
       hash.update(chunk);
       countStreamedBytes(2 * chunk.length); // Count the bytes twice, to account for the compressed input as well.
     });
+    return { diffId: `sha256:${hash.digest("hex")}`, compression, compressedSize };
   } catch (error) {
     if (signal.aborted) throw error;
     const reason = `the layer is not valid ${compression.name} data: ${getErrorMessage(error)}`;
     throw new SkeinError("BAD_REQUEST", { reason }, error);
   }
-  return { diffId: `sha256:${hash.digest("hex")}`, compression: compression.name };
 }
 
 async function* skipBytes(chunks: AsyncIterable<Buffer>, count: number): AsyncGenerator<Buffer> {
