@@ -52,14 +52,18 @@ export class DiskBudget {
   findShortage({ bytes, files }: { readonly bytes: number; readonly files: number }): Error | undefined {
     const neededBytes = bytes + (files * this.#initial.blockBytes) / 2;
     if (neededBytes <= this.#initial.bytes - this.#reserveBytes) return undefined;
-    return this.#createSpaceError(formatMiB(neededBytes));
+    return this.#createSpaceError(
+      `${formatMiB(neededBytes)} are needed, and ${formatMiB(this.#initial.bytes)} are free, of which ${formatMiB(this.#reserveBytes)} are reserved for running services`,
+    );
   }
 
   /** Throws if the free space has fallen to the reserve. */
   async check(): Promise<void> {
     const { bytes, inodes } = await readFreeSpace(this.#directory);
     if (bytes < this.#reserveBytes)
-      throw this.#createSpaceError(`more than ${formatMiB(this.#initial.bytes - this.#reserveBytes)}`);
+      throw this.#createSpaceError(
+        `the free space fell from ${formatMiB(this.#initial.bytes)} to less than the ${formatMiB(this.#reserveBytes)} that are reserved for running services`,
+      );
     if (Number.isFinite(inodes) && inodes < Math.min(100_000, this.#initial.inodes * reserveShare))
       throw new Error(`not enough free inodes in ${this.#directory}: remove unused files on that disk, and retry`);
   }
@@ -85,10 +89,7 @@ export class DiskBudget {
     }
   }
 
-  #createSpaceError(needed: string): Error {
-    const free = `${formatMiB(this.#initial.bytes)} are free, of which ${formatMiB(this.#reserveBytes)} are reserved for running services`;
-    return new Error(
-      `not enough disk space in ${this.#directory}: ${needed} are needed, and ${free}; free up space on that disk, and retry`,
-    );
+  #createSpaceError(cause: string): Error {
+    return new Error(`not enough disk space in ${this.#directory}: ${cause}; free up space on that disk, and retry`);
   }
 }

@@ -64,7 +64,7 @@ describe.runIf(process.getuid?.() === 0)("a transfer", () => {
     const receiving = receiveChanges(target, remote, request, signal);
     // rsync sends its protocol version when it has started.
     local.once("data", () => fs.writeFileSync(`${target}/other`, Buffer.alloc(13 * mebibyte)));
-    await expect(receiving).rejects.toThrow("not enough disk space");
+    await expect(receiving).rejects.toThrow(/not enough disk space .*: the free space fell from/);
   });
 
   test("keeps a large hole when the file changes", async () => {
