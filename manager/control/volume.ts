@@ -9,7 +9,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
-import { getDecisionTime, isOutdatedCopy, recordReplacement } from "../../model/volume/mark.ts";
+import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
@@ -51,7 +51,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const rivals =
     nodeCopy?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas)
       ? listSuccessors(copies, nodeCopy)
-      : findRivalCopies(copies, nodeCopy);
+      : findRivalCopies(draft, copies, nodeCopy);
   const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
@@ -73,11 +73,12 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
  * Returns the copies that selecting `chosen` abandons. Normally these are all other copies. If the choice is between an
  * outdated copy and its replacement, the remaining copies are kept, because they may belong to other replicas.
  */
-function findRivalCopies(copies: readonly Volume[], chosen: Volume | undefined): readonly Volume[] {
+function findRivalCopies(draft: Draft, copies: readonly Volume[], chosen: Volume | undefined): readonly Volume[] {
   const others = copies.filter((copy) => copy !== chosen);
   if (chosen === undefined) return others;
   const isReplacedBy = (old: Volume, current: Volume): boolean =>
-    isOutdatedCopy(old) && old.replacedBy === current.hostname;
+    isOutdatedCopy(old) &&
+    traceReplacements(draft, old).replaced.some(({ replacedBy }) => replacedBy === current.hostname);
   const rivals = others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
   return rivals.length > 0 ? rivals : others;
 }

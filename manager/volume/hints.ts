@@ -4,7 +4,7 @@ import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isOutdatedCopy } from "../../model/volume/mark.ts";
+import { isOutdatedCopy, traceReplacements } from "../../model/volume/mark.ts";
 import { isComplete } from "../../model/volume/standby.ts";
 import { getAvailability } from "./copies.ts";
 
@@ -114,22 +114,22 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
     (copy) => copy.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available",
   );
   if (other === undefined || more !== undefined) return undefined;
+  if (isOutdatedCopy(other))
+    return explainOutdatedCopies(view, [other, ...lost.slice(1).map(({ name }) => ({ ...other, name }))]);
   return `to use the data on ${other.hostname}, run "${formatUseCommand(lost, other.hostname)}"`;
 }
 
 /** Explains the wait for copies on one node that were replaced after the cluster state was backed up. */
 export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
-  const [{ name, hostname, replacedBy }] = copies;
-  const subject = `volume ${copies.map((copy) => copy.name).join(", ")} on ${hostname}`;
+  const [first] = copies;
+  const { replaced, current } = traceReplacements(view, first);
+  const { hostname: newestHost, replacedBy } = replaced.at(-1) ?? first;
+  const subject = `volume ${copies.map((copy) => copy.name).join(", ")} on ${first.hostname}`;
   const cause = replacedBy === undefined ? "was abandoned" : `was replaced by the copy on ${replacedBy}`;
-  const successor = [...view.volumesNamed(name)].find(
-    (copy) => copy.hostname === replacedBy && !isOutdatedCopy(copy) && copy.isDeleted !== true,
-  );
-  const isKnown = successor !== undefined && view.node(successor.nodeId) !== undefined;
   const fix =
-    replacedBy === undefined || isKnown
+    replacedBy === undefined || current !== undefined
       ? `to use the current data, run "${formatUseCommand(copies, replacedBy ?? "NODE")}"`
-      : `connect ${replacedBy} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, hostname)}"`;
+      : `connect ${replacedBy} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, newestHost)}"`;
   return `${subject} is outdated: it ${cause} after the cluster state was backed up; ${fix}`;
 }
 

@@ -84,3 +84,32 @@ export function recordReplacement(view: View, copy: Volume, replaced: readonly V
 export function isOutdatedCopy({ supersededAt, isStale }: Volume): boolean {
   return supersededAt !== undefined && isStale !== true;
 }
+
+export interface ReplacementChain {
+  /** The copy itself and the later copies that were replaced in turn, oldest first. */
+  readonly replaced: readonly Volume[];
+  /** Absent if the node with the next copy has not reported that copy since the cluster state was restored. */
+  readonly current?: Volume;
+}
+
+/** Follows an outdated copy to the current copy. The data may have moved several times since the state was backed up. */
+export function traceReplacements(view: View, copy: Volume): ReplacementChain {
+  // A record from the backup does not show whether the copy has been replaced since then.
+  const isReported = ({ nodeId, isDeleted }: Volume): boolean => {
+    const { isFromBackup, isOverdue } = view.volumeReport(nodeId) ?? {};
+    return view.node(nodeId) !== undefined && isDeleted !== true && isFromBackup !== true && isOverdue !== true;
+  };
+  const candidates = [...view.volumesNamed(copy.name)].filter(
+    (other) => other.hostname === copy.replacedBy && isReported(other),
+  );
+  // An old copy from the backup still has `isStale`, so only the time shows that it was used and replaced again.
+  const isReplacedLater = ({ supersededAt, isStale, decidedAt = 0 }: Volume): boolean =>
+    (supersededAt !== undefined || isStale === true) && decidedAt > (copy.decidedAt ?? 0);
+  const next = candidates.find(isReplacedLater);
+  if (next !== undefined) {
+    const rest = traceReplacements(view, next);
+    return { ...rest, replaced: [copy, ...rest.replaced] };
+  }
+  const current = candidates.find((other) => !isOutdatedCopy(other));
+  return { replaced: [copy], ...(current && { current }) };
+}
