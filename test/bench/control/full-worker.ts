@@ -39,6 +39,7 @@ export async function joinFullWorker(
     defaults: { advertise: `${dataPathAddress}:2377`, dataPath: "", listen: `${dataPathAddress}:2377` },
     cleanUp: () => Promise.resolve(),
   });
+  await node.resume();
   const options = { listenAddress: "", advertiseAddress: "", dataPathAddress: "", remoteAddresses: [remote] };
   await node.join({ ...options, token, availability }, AbortSignal.timeout(120_000));
   return node.state().nodeId ?? "";
