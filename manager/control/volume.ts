@@ -66,7 +66,12 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const replacedCopies = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
   const current = recordReplacement(draft, clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
   draft.put("volume", { ...current, ...(hasNoRunningTask && { isChosen: true }) });
-  return { id: chosenCopy.id, warnings };
+  return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings] };
+}
+
+function warnAboutOldCopy({ name, hostname, replacedBy, content }: Volume): readonly string[] {
+  if (replacedBy === undefined || content === "empty") return [];
+  return [`volume ${name} on ${hostname} is an old copy, and lacks any later writes to the copy on ${replacedBy}`];
 }
 
 /**

@@ -29,7 +29,7 @@ function restoreState({ hasOldCopy }: { readonly hasOldCopy: boolean }) {
   };
   const reportMoved = (from: string, to: string, move: number): void =>
     report(from, move, { isSuperseded: true, replacedBy: to });
-  return { run, report, reportMoved };
+  return { run, report, reportMoved, world };
 }
 
 const formatConnectHint = (missing: string, newest: string): string =>
@@ -53,13 +53,15 @@ test("does not call an old copy current before its node has reported", () => {
 });
 
 test("starts on the newest remaining copy when the data moved three times and the last node is lost", () => {
-  const { run, reportMoved } = restoreState({ hasOldCopy: false });
+  const { run, reportMoved, world } = restoreState({ hasOldCopy: false });
   run("kill w4");
   reportMoved("w1", "w2", 1);
   reportMoved("w2", "w3", 2);
   reportMoved("w3", "w4", 3);
   expect(run("tasks db")).toContain(formatConnectHint("w4", "w3"));
-  expect(run("use data w3", "work")).toContain("running on w3");
+  const command = { kind: "useVolume", name: "data", nodeId: asId("w3"), allowEmpty: false } as const;
+  expect(JSON.stringify(world.mustRun(command))).toContain("old copy, and lacks any later writes to the copy on w4");
+  expect(run("work")).toContain("running on w3");
 });
 
 test("does not offer an outdated copy in place of a deleted copy", () => {

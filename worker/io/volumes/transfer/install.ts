@@ -35,7 +35,7 @@ export async function requireReplaceable(
   if (replaceable.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
     return volume;
   throw precondition(
-    `volume ${name} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`,
+    `volume ${name} already exists: if its data is not needed, remove its exited containers and run "docker volume rm ${name}" on that node`,
   );
 }
 
