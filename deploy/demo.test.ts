@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { test } from "vitest";
-import { parseProgress } from "./demo.ts";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { onTestFinished, test } from "vitest";
+import { buildFetchCommand, parseProgress } from "./demo.ts";
+import { run } from "./tools/command.ts";
 
 test("converts Docker's service list to task counts, sorted by service name", () => {
   const services = [
@@ -15,4 +19,14 @@ test("converts Docker's service list to task counts, sorted by service name", ()
 
 test("returns no services when the daemon does not respond", () => {
   assert.deepEqual(parseProgress(undefined), []);
+});
+
+test("fetches the demo page when the host has only busybox's wget", async () => {
+  const server = createServer((_, response) => response.end("page")).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo; // A TCP server's address is never a string.
+  const command = buildFetchCommand(`http://127.0.0.1:${port}/`);
+  const { stdout } = await run(command.flatMap((word) => (word === "wget" ? ["busybox", word] : word)));
+  assert.equal(stdout, "page");
 });

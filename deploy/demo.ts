@@ -49,6 +49,11 @@ export async function waitForConvergence(manager: HostPlan, reportProgress: (mes
   });
 }
 
+/** A host without GNU wget uses busybox's wget, which crashes on Debian 12 if it gets the timeout option `-T`. */
+export function buildFetchCommand(url: string): readonly string[] {
+  return ["timeout", "3", "wget", "-q", "-O", "-", url];
+}
+
 /**
  * Requests the demo page through each node, from the client host. Retries until the node responds, and returns the last
  * response.
@@ -56,7 +61,7 @@ export async function waitForConvergence(manager: HostPlan, reportProgress: (mes
 export async function waitForPublishedPort(lab: Lab, reportProgress: (message: string) => void): Promise<string> {
   let page = "";
   for (const [index, node] of lab.nodes.entries()) {
-    const command = ["wget", "-q", "-T", "3", "-O", "-", `http://${node.address}:${publishedPort}/`];
+    const command = buildFetchCommand(`http://${node.address}:${publishedPort}/`);
     const description = `port ${publishedPort} on ${node.name} to respond to the client`;
     page = await until({ what: description, timeoutMs: responseTimeoutMs, everyMs: 200 }, async () => {
       const { code, stdout } = await lab.exec("client", command);
