@@ -189,3 +189,17 @@ test("returns a stopped replica to its data although a canary has a volume with 
   const places = running.map(({ spec, nodeId }) => `${spec.ContainerSpec.Image === "web:2"} ${nodeId}`);
   expect(places.sort()).toEqual(["false w1", "true w2"]);
 });
+
+test("does not repeat a restore that the node's mark shows as done, as after --force-new-cluster", () => {
+  const simulation = new Simulation().deploy();
+  simulation.backUp();
+  const id = simulation.settle().restore("restoreService", "w1");
+  simulation.stepUntil(id, "restore");
+  const mark = { at: simulation.leader.now + 1_000 };
+  simulation.leader.now += 60_000;
+  const volumes = ["data", "wal"].map((name) => ({ name, content: "data" as const, mark }));
+  simulation.run({ kind: "reportVolumes", nodeId: asId("w1"), inventory: { storeId: "w1", volumes } });
+  expect(simulation.settle().getRun(id)).toMatchObject({ error: expect.stringContaining("nothing was changed") });
+  const repeated = simulation.restore("restoreService", "w1");
+  expect(simulation.settle().getRun(repeated)).toMatchObject({ state: "complete" });
+});

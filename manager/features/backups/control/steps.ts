@@ -19,6 +19,7 @@ import {
   listBackedUpVolumes,
   toTagValue,
 } from "../../../../model/backup/stored-backup.ts";
+import { volumeId } from "../../../../model/cluster/volume.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
@@ -133,6 +134,7 @@ function completeJob(draft: Draft, started: StartedRun, result: JobResult, conte
   else if (run.step === "store") commitSnapshots(draft, run, result, now);
   else if (spec.kind === "restore" && run.kind !== "verify") {
     requireRestorable(draft, run, spec);
+    rejectRepeatedRestore(draft, run, spec, now);
     stopTask(draft, run, now);
   } else if (spec.kind === "install") {
     const replica = findReplica(draft, run);
@@ -207,6 +209,21 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
   if (obstacle !== undefined) throw precondition(obstacle.obstacle);
   const copies = checkDestination(draft, { ...replica, kind, nodeId: run.nodeId }, job);
   return [...new Set(copies.map(({ nodeId }) => nodeId))];
+}
+
+/**
+ * After `--force-new-cluster` on a manager that was behind, the cluster state may contain a restore that ended long ago.
+ * The marks on the node then show a decision that is newer than the request.
+ */
+function rejectRepeatedRestore(draft: Draft, run: StartedRun, { volumes }: RestoreJob, now: Instant): void {
+  for (const { name } of volumes) {
+    const decidedAt = draft.volume(volumeId(run.nodeId, name))?.decidedAt ?? 0;
+    // A time in the future is the result of a clock jump, and must not block every restore.
+    if (decidedAt > run.meta.createdAt && decidedAt <= now)
+      throw precondition(
+        `nothing was changed, because volume ${name} on ${run.hostname} was restored or replaced after this run was requested: check the data, and request the ${run.kind === "recover" ? "recovery" : "restore"} again only if it is still needed`,
+      );
+  }
 }
 
 /**
