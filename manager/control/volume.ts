@@ -11,6 +11,7 @@ import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { redirectSharingReplicas } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
@@ -55,6 +56,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
+  for (const copy of otherCopies) redirectSharingReplicas(draft, copy, node.id);
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
   const chosenCopy: Volume = existingCopy ?? {

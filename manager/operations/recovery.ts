@@ -22,7 +22,7 @@ export function recoverReplica(
 ): void {
   // Always pass `from`. Without it, `switchVolumes` would also abandon the copies of other replicas that are not
   // currently running.
-  for (const from of new Set([to, ...abandoned]))
+  for (const from of abandoned.length > 0 ? new Set(abandoned) : [to])
     switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
   // Clear the error message of the tasks that were waiting for the lost node. The message advises the user to start
   // with an empty volume, which is no longer necessary after the restore.

@@ -12,6 +12,7 @@ import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { findMountingTasks } from "../volume/copies.ts";
+import { redirectSharingReplicas, setVolumeNode } from "./shared-copies.ts";
 
 export interface VolumeSwitch {
   readonly serviceId: ServiceId;
@@ -60,10 +61,8 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
     // `isChosen` keeps the slot on this copy until a task has used it. The node may still report the volume as empty.
     draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
   }
-  for (const task of draft.tasksOfService(serviceId))
-    if (task.slot === slot) draft.put("task", { ...task, movedTo: to });
-  const service = requireRow(draft, "service", serviceId);
-  draft.put("service", { ...service, homes: { ...service.homes, [slot]: to } });
+  for (const copy of replacedCopies) redirectSharingReplicas(draft, copy, to);
+  setVolumeNode(draft, serviceId, slot, to);
 }
 
 /** Reserves the volume names on the node that receives the data, so that no task mounts an incomplete copy. */

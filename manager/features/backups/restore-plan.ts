@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { precondition } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
@@ -23,6 +24,8 @@ import {
   type Replica,
   type ReplicaVolume,
 } from "../../operations/replica.ts";
+import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
+import { listSlots } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, formatSlotFlag } from "../../volume/hints.ts";
 
@@ -300,7 +303,18 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   });
   if (conflictingVolume === undefined) return undefined;
   const { name } = conflictingVolume;
-  if (view.volume(volumeId(node.id, name))?.reservedBy !== undefined) return `volume ${name} is being moved to it`;
+  const copy = assertPresent(view.volume(volumeId(node.id, name)), "the conflicting copy");
+  if (copy.reservedBy !== undefined) return `volume ${name} is being moved to it`;
+  // Abandoning a copy that is in use would make its replicas run on the restored data instead of their own data.
+  const isScaledDown = ({ service, slot }: Replica): boolean =>
+    service.spec.Mode.Replicated?.Replicas !== 0 && !listSlots(view, service).includes(slot);
+  const other = listReplicasOnCopy(view, copy).find(
+    (each) => (each.service.id !== replica.service.id || each.slot !== replica.slot) && !isScaledDown(each),
+  );
+  if (other !== undefined) {
+    const user = other.service.id === replica.service.id ? `replica ${other.slot}` : "another service";
+    return `${user} keeps its data in volume ${name} there: choose or add a node without that volume`;
+  }
   const fix = `choose another node with --node; or, after "skein volume forget ${name} --node ${getNodeName(view, node.id)}", the restore keeps that data in ${name}.before-RUN`;
   return `it already has different data in volume ${name}: ${fix}`;
 }

@@ -342,9 +342,7 @@ describe("restores", () => {
     const other = listHosts(simulation).find((host) => host !== "w1") ?? "";
     const backup = simulation.backups.find((each) => each.slot === slot);
     simulation.setStatus("w1", "down");
-    expect(() => simulation.restore("recoverService", other, backup)).toThrow(
-      "it already has different data in volume data",
-    );
+    expect(() => simulation.restore("recoverService", other, backup)).toThrow("keeps its data in volume data");
     simulation.restore("recoverService", other === "m1" ? "w2" : "m1", backup);
     expect(listHosts(simulation.wait(minuteMs)).sort()).toEqual(["m1", "w2"]);
     expect(simulation.state.volume(`${other}/data`)?.isStale).toBeUndefined();

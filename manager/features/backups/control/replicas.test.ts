@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
+import { isLive } from "../../../../model/task/task.ts";
+import { serviceSpec } from "../../../plan/scenario/spec.ts";
+import { Simulation } from "./test/simulation.ts";
+
+/* Tests recoveries of services whose replicas all mount the same volume name. */
+
+function deploy(...options: readonly string[]): Simulation {
+  const simulation = new Simulation().settle();
+  const spec = serviceSpec("db", ["volume=data:/data", "skein.backup.to=offsite", ...options]);
+  simulation.run({ kind: "createService", spec });
+  simulation.settle().backUp();
+  return simulation.settle();
+}
+
+/** Starts two replicas on w1, which then share its copy. */
+function deployOnOneNode(): Simulation {
+  const simulation = deploy("replicas=2", "constraint=node.id==w1");
+  const { id, meta } = simulation.service;
+  const spec = serviceSpec("db", ["volume=data:/data", "skein.backup.to=offsite", "replicas=2"]);
+  simulation.run({ kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false });
+  return simulation.wait(60_000);
+}
+
+const listNodes = ({ state }: Simulation) => [...state.tasks()].filter(isLive).map(({ nodeId }) => nodeId);
+const setStopped = (simulation: Simulation, stopped: boolean): void => {
+  simulation.run({ kind: "stopService", id: simulation.service.id, stopped });
+  simulation.wait(60_000);
+};
+
+test.each([false, true])(
+  "starts all replicas that shared the lost copy on the recovered copy (stopped: %s)",
+  (stopped) => {
+    const simulation = deployOnOneNode();
+    if (stopped) setStopped(simulation, true);
+    simulation.setStatus("w1", "down");
+    simulation.wait(60_000).restore("recoverService", "w2");
+    simulation.wait(60_000);
+    if (stopped) setStopped(simulation, false);
+    expect(listNodes(simulation)).toEqual(["w2", "w2"]);
+  },
+);
+
+test("starts all replicas that shared a copy on the copy that the user has chosen instead", () => {
+  const simulation = deployOnOneNode();
+  setStopped(simulation, true);
+  simulation.node("w2").volumes.set("data", 1);
+  simulation.settle().run({ kind: "useVolume", name: "data", nodeId: asId("w2"), allowEmpty: false });
+  setStopped(simulation, false);
+  expect(listNodes(simulation)).toEqual(["w2", "w2"]);
+});
+
+test.each([false, true])("does not advise abandoning the copy of another replica (stopped: %s)", (stopped) => {
+  const simulation = deploy("replicas=3");
+  const slot = [...simulation.state.tasks()].find(({ nodeId }) => nodeId === "w1")?.slot;
+  if (stopped) setStopped(simulation, true);
+  simulation.setStatus("w1", "down");
+  const backup = simulation.wait(60_000).backups.find((each) => each.slot === slot);
+  expect(() => simulation.restore("recoverService", "w2", backup)).toThrow(
+    /replica \d keeps its data in volume data there: choose or add a node without that volume$/,
+  );
+});

@@ -1,0 +1,46 @@
+import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getServingService } from "../../model/release/hold.ts";
+import { requireRow } from "../control/check.ts";
+import type { Draft } from "../store/draft.ts";
+import { followsVolumes } from "../volume/copies.ts";
+import { findLastNode, listVolumes, type Replica } from "./replica.ts";
+
+/** Returns the replicas that run on this copy, or that ran on it last and return to it when they start. */
+export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[] {
+  const nodeIds: readonly (NodeId | undefined)[] = [copy.nodeId, ...(copy.formerNodeIds ?? [])];
+  const rows = [...view.servicesMounting(copy.name)].filter(
+    (row) => row.removedAt === undefined && followsVolumes(row),
+  );
+  return rows.flatMap((row) => {
+    const tasks = [...view.tasksOfService(row.id)].filter(({ desiredState }) => desiredState !== "remove");
+    const slots = new Set([...Object.keys(row.homes ?? {}).map(Number), ...tasks.map(({ slot }) => slot)]);
+    return [...slots]
+      .map((slot) => ({ service: getServingService(row), slot }))
+      .filter((replica) => nodeIds.includes(findLastNode(view, replica)));
+  });
+}
+
+/**
+ * Makes the replicas that shared a replaced copy use its replacement on `to`. Otherwise only one of these replicas would
+ * claim the replacement, and the other replicas would start with empty volumes.
+ */
+export function redirectSharingReplicas(draft: Draft, replaced: Volume, to: NodeId): void {
+  const hasOtherData = (replica: Replica): boolean =>
+    listVolumes(draft, replica, replaced.nodeId)
+      .flatMap(({ name }) => draft.volume(volumeId(replaced.nodeId, name)) ?? [])
+      .some(mayHoldLocalData);
+  for (const replicas of Map.groupBy(listReplicasOnCopy(draft, replaced), ({ service }) => service.id).values())
+    if (replicas.length > 1)
+      for (const replica of replicas)
+        if (!hasOtherData(replica)) setVolumeNode(draft, replica.service.id, replica.slot, to);
+}
+
+/** Records that the slot's data is now on this node. */
+export function setVolumeNode(draft: Draft, serviceId: ServiceId, slot: number, to: NodeId): void {
+  for (const task of draft.tasksOfService(serviceId))
+    if (task.slot === slot) draft.put("task", { ...task, movedTo: to });
+  const service = requireRow(draft, "service", serviceId);
+  draft.put("service", { ...service, homes: { ...service.homes, [slot]: to } });
+}
