@@ -10,7 +10,7 @@ export const use = command({
   usage: useUsage,
   summary: "Select which node's copy of a volume to use",
   about:
-    "Make tasks use the copy of a volume on the specified node. The copies on all other nodes are abandoned and no longer affect scheduling. No files are deleted.",
+    "Make tasks use the copy of a volume on the specified node. The copies on other nodes are abandoned and no longer affect scheduling, unless other replicas use them. No files are deleted.",
   examples: [
     ["skein volume use shop_data --node w2", "Use the copy of the volume on w2"],
     ["skein volume use shop_data --node w2 --empty", "Start the task on w2 with an empty volume"],

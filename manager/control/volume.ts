@@ -11,7 +11,7 @@ import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
-import { redirectSharingReplicas } from "../operations/shared-copies.ts";
+import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
@@ -30,7 +30,7 @@ export function reportVolumes(
   return done;
 }
 
-/** Selects the copy of a volume on one node as the copy to use, and abandons the copies on all other nodes. */
+/** Selects the copy of a volume on one node as the copy to use, and abandons the copies that compete with it. */
 export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }, { now }: Context): CommandResult {
   const { name, allowEmpty } = command;
   const node = requireRow(draft, "node", command.nodeId);
@@ -49,10 +49,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
       service !== undefined && !satisfiesConstraints(getConstraints(getServingService(service).spec.TaskTemplate), node)
     );
   };
-  const rivals =
-    nodeCopy?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas)
-      ? listSuccessors(copies, nodeCopy)
-      : findRivalCopies(draft, copies, nodeCopy);
+  const { rivals, kept = [] } = selectRivals(draft, { name, node, copies });
   const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
@@ -68,7 +65,48 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const replacedCopies = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
   const current = recordReplacement(draft, clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
   draft.put("volume", { ...current, ...(hasNoRunningTask && { isChosen: true }) });
-  return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings] };
+  const keptWarnings = kept.map((copy) => `volume ${name} on ${copy.hostname} stays in use by another replica`);
+  return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings, ...keptWarnings] };
+}
+
+/**
+ * Returns the copies that compete with the copy on `node`, and the copies that other replicas keep. If the replicas have
+ * separate copies, this function also assigns the chosen copy to its replica, so that no other replica claims it.
+ */
+function selectRivals(
+  draft: Draft,
+  { name, node, copies }: { readonly name: string; readonly node: Node; readonly copies: readonly Volume[] },
+): { readonly rivals: readonly Volume[]; readonly kept?: readonly Volume[] } {
+  const chosen = copies.find(({ nodeId }) => nodeId === node.id);
+  const others = copies.filter((copy) => copy !== chosen);
+  const replicas = listSeparateReplicas(draft, name);
+  const listReplicasOn = ({ nodeId, formerNodeIds = [] }: Volume) =>
+    replicas.filter(({ lastNodeId }) => lastNodeId === nodeId || formerNodeIds.includes(lastNodeId));
+  const assign = (selected: typeof replicas): void => {
+    for (const { service, slot } of selected) setVolumeNode(draft, service.id, slot, node.id);
+  };
+  const isOldCopy = chosen?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas);
+  const versions = isOldCopy ? listSuccessors(copies, chosen) : listOutdatedPairs(draft, others, chosen);
+  if (isOldCopy || versions.length > 0) {
+    assign(versions.flatMap(listReplicasOn));
+    return { rivals: versions };
+  }
+  const kept = others.filter((copy) => copy.isStale !== true && listReplicasOn(copy).length > 0);
+  if (replicas.length > 0 && (chosen === undefined || listReplicasOn(chosen).length === 0)) {
+    const withCopy = kept.flatMap(listReplicasOn);
+    const withoutCopy = replicas.filter((replica) => !withCopy.includes(replica));
+    if (new Set(withoutCopy.map(({ lastNodeId }) => lastNodeId)).size !== 1) {
+      const cause = `replicas keep separate copies of volume ${name}, and it is unclear which copy the copy on ${getHostname(node)} replaces`;
+      const fix =
+        withoutCopy.length === 0
+          ? `abandon only that copy with "skein volume forget ${name} --node NODE", then repeat this command`
+          : `several copies are abandoned, so select all but one again with "skein volume use ${name} --node NODE"`;
+      throw precondition(`${cause}: ${fix}`);
+    }
+    assign(withoutCopy);
+  }
+  // An abandoned copy of another replica must not be recorded as an older version of the chosen copy.
+  return { rivals: others.filter((copy) => listReplicasOn(copy).length === 0), kept };
 }
 
 function warnAboutOldCopy({ name, hostname, replacedBy, content }: Volume): readonly string[] {
@@ -76,18 +114,13 @@ function warnAboutOldCopy({ name, hostname, replacedBy, content }: Volume): read
   return [`volume ${name} on ${hostname} is an old copy, and lacks any later writes to the copy on ${replacedBy}`];
 }
 
-/**
- * Returns the copies that selecting `chosen` abandons. Normally these are all other copies. If the choice is between an
- * outdated copy and its replacement, the remaining copies are kept, because they may belong to other replicas.
- */
-function findRivalCopies(draft: Draft, copies: readonly Volume[], chosen: Volume | undefined): readonly Volume[] {
-  const others = copies.filter((copy) => copy !== chosen);
-  if (chosen === undefined) return others;
+/** Returns the outdated copies that `chosen` has replaced, and the replacements of `chosen` if it is outdated. */
+function listOutdatedPairs(draft: Draft, others: readonly Volume[], chosen: Volume | undefined): readonly Volume[] {
+  if (chosen === undefined) return [];
   const isReplacedBy = (old: Volume, current: Volume): boolean =>
     isOutdatedCopy(old) &&
     traceReplacements(draft, old).replaced.some(({ replacedBy }) => replacedBy === current.hostname);
-  const rivals = others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
-  return rivals.length > 0 ? rivals : others;
+  return others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
 }
 
 function hasSeveralReplicas({ spec, stoppedSlots = [] }: Service): boolean {

@@ -6,6 +6,7 @@ import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { followsVolumes } from "../volume/copies.ts";
 import { findLastNode, listVolumes, type Replica } from "./replica.ts";
+import { listSlots } from "./slots.ts";
 
 /** Returns the replicas that run on this copy, or that ran on it last and return to it when they start. */
 export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[] {
@@ -19,6 +20,25 @@ export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[]
     return [...slots]
       .map((slot) => ({ service: getServingService(row), slot }))
       .filter((replica) => nodeIds.includes(findLastNode(view, replica)));
+  });
+}
+
+/** Returns the replicas of the services that mount this volume name on several nodes, with one copy per node. */
+export function listSeparateReplicas(view: View, name: string): readonly (Replica & { readonly lastNodeId: NodeId })[] {
+  return [...view.servicesMounting(name)].flatMap((row) => {
+    if (row.removedAt !== undefined || !followsVolumes(row)) return [];
+    const service = getServingService(row);
+    const slots =
+      service.spec.Mode.Replicated?.Replicas === 0
+        ? (row.stoppedSlots ?? Object.keys(row.homes ?? {}).map(Number))
+        : listSlots(view, service);
+    const replicas = slots.flatMap((slot) => {
+      const lastNodeId = findLastNode(view, { service, slot });
+      if (lastNodeId === undefined) return [];
+      const isMounted = listVolumes(view, { service, slot }, lastNodeId).some((volume) => volume.name === name);
+      return isMounted ? [{ service, slot, lastNodeId }] : [];
+    });
+    return new Set(replicas.map(({ lastNodeId }) => lastNodeId)).size > 1 ? replicas : [];
   });
 }
 

@@ -61,3 +61,40 @@ test.each([false, true])("does not advise abandoning the copy of another replica
     /replica \d keeps its data in volume data there: choose or add a node without that volume$/,
   );
 });
+
+/** Stops two replicas that have separate copies. Returns their nodes in slot order, and the third node. */
+function stopSeparateReplicas() {
+  const simulation = deploy("replicas=2");
+  const listHomes = () =>
+    [...simulation.state.tasks()]
+      .filter(isLive)
+      .sort((left, right) => left.slot - right.slot)
+      .map(({ nodeId }) => `${nodeId}`);
+  const [first = "", second = ""] = listHomes();
+  const spare = ["m1", "w1", "w2"].find((name) => name !== first && name !== second) ?? "";
+  setStopped(simulation, true);
+  const use = (node: string) =>
+    simulation.run({ kind: "useVolume", name: "data", nodeId: asId(node), allowEmpty: false });
+  const start = () => {
+    setStopped(simulation, false);
+    return listHomes();
+  };
+  return { simulation, first, second, spare, use, start };
+}
+
+test("keeps the copy of another replica when the user selects the copy of a replica", () => {
+  const { simulation, first, second, use, start } = stopSeparateReplicas();
+  use(second);
+  expect(simulation.state.volume(`${first}/data`)?.isStale).toBeUndefined();
+  expect(start()).toEqual([first, second]);
+});
+
+test("selects a copy that no replica uses only after the user has abandoned the copy that it replaces", () => {
+  const { simulation, first, second, spare, use, start } = stopSeparateReplicas();
+  simulation.node(spare).volumes.set("data", 1);
+  simulation.settle();
+  expect(() => use(spare)).toThrow("skein volume forget data --node NODE");
+  simulation.run({ kind: "forgetVolume", name: "data", nodeId: asId(second) });
+  use(spare);
+  expect(start()).toEqual([first, spare]);
+});
