@@ -119,7 +119,7 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
   return `to use the data on ${other.hostname}, run "${formatUseCommand(lost, other.hostname)}"`;
 }
 
-/** Explains the wait for copies on one node that were replaced after the cluster state was backed up. */
+/** Explains the wait for copies on one node whose replacement is missing from a recovered cluster state. */
 export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
   const [first] = copies;
   const { replaced, current } = traceReplacements(view, first);
@@ -130,7 +130,7 @@ export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...V
     replacedBy === undefined || current !== undefined
       ? `to use the current data, run "${formatUseCommand(copies, replacedBy ?? "NODE")}"`
       : `connect ${replacedBy} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, newestHost)}"`;
-  return `${subject} is outdated: it ${cause} after the cluster state was backed up; ${fix}`;
+  return `${subject} is outdated: it ${cause} before the cluster was recovered from an older state; ${fix}`;
 }
 
 function formatUseCommand(copies: readonly Volume[], hostname: string): string {

@@ -119,8 +119,8 @@ export function UnavailableBanner({
     return (
       <Banner tone="bad" icon={TriangleAlert} title={`The data on ${outdated.Hostname} is outdated`}>
         <p>
-          This copy was replaced or abandoned after the cluster state was backed up. Its tasks wait until an admin
-          chooses a copy under “Copies”. If the newer copy is not listed, connect its node first.
+          This copy was replaced or abandoned before the cluster was recovered from an older state. Its tasks wait until
+          an admin chooses a copy under “Copies”. If the newer copy is not listed, connect its node first.
         </p>
       </Banner>
     );

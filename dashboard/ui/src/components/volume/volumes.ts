@@ -12,7 +12,7 @@ export function isUnavailableCopy(copy: VolumeCopy): boolean {
   return isCurrentCopy(copy) && copy.Availability !== "available" && copy.Content !== "remote";
 }
 
-/** Whether tasks wait for a user's choice, because the copy was replaced after the cluster state was backed up. */
+/** Whether tasks wait for a user's choice, because a recovered cluster state lacks the copy's replacement. */
 export function isOutdatedCopy(copy: VolumeCopy): boolean {
   return isCurrentCopy(copy) && copy.Superseded === true;
 }
