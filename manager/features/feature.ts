@@ -60,7 +60,7 @@ export interface ManagerFeature extends OutageHooks {
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
-  /** Discards the work that was in progress when a backup of the cluster state was taken. */
+  /** Discards the work that was in progress in an older state, after `swarm restore` or `--force-new-cluster`. */
   readonly onClusterRestore?: (draft: Draft, now: Instant) => void;
   /** Returns the work that a restored cluster must suspend, because the original cluster may still be running. */
   readonly findWorkToSuspend?: (view: View) => SuspendedWork | undefined;

@@ -136,7 +136,7 @@ export interface VolumeInventory {
 export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
   readonly id: NodeId;
   readonly meta: Meta;
-  /** True if the cluster state was restored from a backup, and the node has not reported since then. */
+  /** True if the cluster state was restored or recovered with `--force-new-cluster`, and the node has not reported since then. */
   readonly isFromBackup?: boolean;
   /** The node's hostname at the time of its first report. A node can change its hostname, but not this field. */
   readonly firstHostname?: string;

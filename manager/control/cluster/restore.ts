@@ -1,5 +1,5 @@
 import type { SuspendedWork } from "../../../model/cluster/backup.ts";
-import type { CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
+import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -27,22 +27,35 @@ export function adoptBackup(
   const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isOrWillBeManager).map(({ id }) => id);
-  takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
+  resumeFromOlderState(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost }, context);
+  if (listScheduledJobs(draft).length > 0 || listWorkToSuspend(draft, context.features).length > 0)
+    draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
+  return { ...done, id: node.nodeId };
+}
+
+/**
+ * Makes one manager continue alone from a state that may be outdated: a backup, or its own log after
+ * `--force-new-cluster`. The operations that are unfinished in this state may have ended since, and must not run again.
+ */
+export function resumeFromOlderState(
+  draft: Draft,
+  command: Command & { kind: "takeOver" },
+  context: Context,
+): CommandResult {
+  takeOver(draft, command);
   for (const { onClusterRestore } of context.features) onClusterRestore?.(draft, context.now);
   failUnfinishedReleases(draft);
-  // Volumes may have been moved, recovered or deleted since the backup, so placement waits for new reports.
-  for (const report of backupNodes.flatMap(({ id }) => draft.volumeReport(id) ?? []))
+  // Volumes may have been moved, recovered or deleted since this state, so placement waits for new reports.
+  for (const report of [...draft.nodes()].flatMap(({ id }) => draft.volumeReport(id) ?? []))
     draft.put("volumeReport", { ...report, isFromBackup: true });
-  // A node recreates the container of a task that it has removed since the backup. If that task was the first in its
+  // A node recreates the container of a task that it has removed since this state. If that task was the first in its
   // slot, it would accept a volume that has been deleted since then.
   for (const task of [...draft.tasks()]) {
     if (task.nodeId === undefined || task.volumeStoreId === undefined || !isLive(task)) continue;
     const { expectedVolumes } = getVolumeStoreBinding(draft, task, task.nodeId);
     if (expectedVolumes !== undefined) draft.put("task", { ...task, expectedVolumes });
   }
-  if (listScheduledJobs(draft).length > 0 || listWorkToSuspend(draft, context.features).length > 0)
-    draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
-  return { ...done, id: node.nodeId };
+  return done;
 }
 
 /** Returns the scheduled work of features that a restore of this cluster state suspends. */

@@ -9,7 +9,8 @@ import { readJson } from "../../api/http/body.ts";
 import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts";
 import { findNode } from "../../api/rows.ts";
 import { describeNodeChanges } from "../audit/describe.ts";
-import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "../cluster/node.ts";
+import { joinNode, removeNode, setManager, setRole, updateNode } from "../cluster/node.ts";
+import { resumeFromOlderState } from "../cluster/restore.ts";
 import { rejectRemovalWithData } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -66,7 +67,7 @@ export const nodeCommands = {
       action: "swarm init --force-new-cluster",
       getDetails: ({ lost }) => [`failed managers demoted: ${lost.length}`],
     },
-    apply: takeOver,
+    apply: resumeFromOlderState,
   },
   setManager: { access: "admin", audit: "none", apply: setManager },
   setRole: { access: "admin", audit: "none", apply: setRole },

@@ -164,8 +164,8 @@ export function finalizeManualRollback(before: ConfiguredService, rolledBack: Co
 }
 
 /**
- * Marks unfinished release commands as failed. Call this after restoring the cluster from a backup, because such a
- * command may already have run after the backup was taken.
+ * Marks unfinished release commands as failed. Call this when the cluster continues from an older state, because such
+ * a command may have run since.
  */
 export function failUnfinishedReleases(draft: Draft): void {
   for (const service of [...draft.services()].map(getRequestedService).filter(isHeld)) {
@@ -174,7 +174,7 @@ export function failUnfinishedReleases(draft: Draft): void {
     const hasSucceeded =
       hold.releaseTaskId !== undefined && draft.task(hold.releaseTaskId)?.status.state === "complete";
     if (isCanaryPhase(hold) || hold.phase === "release_failed" || hasSucceeded) continue;
-    const message = `the release command may already have run, because the cluster was restored from a backup${formatRetryHint(spec)}`;
+    const message = `the release command may already have run, because the cluster was recovered from a state that may be outdated${formatRetryHint(spec)}`;
     draft.put(
       "service",
       withUpdateStatus(service, { ...updateStatus, message, hold: { ...hold, phase: "release_failed" } }),

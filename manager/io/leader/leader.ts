@@ -106,6 +106,7 @@ export class Leader implements ManagerBackend {
   #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
   #reconciliation: Promise<void> = Promise.resolve();
   #isReconcileScheduled = false;
+  #isServing = false;
 
   constructor(options: LeaderOptions) {
     this.#options = options;
@@ -121,9 +122,8 @@ export class Leader implements ManagerBackend {
       load: createLoadMeter(),
       onExpired: (node) => this.sessions.expire(node),
       onCaughtUp: () => {
-        this.sessions.updateAll();
         this.#scheduleReconcile();
-        this.#startControllers();
+        this.#startServing();
       },
     });
     this.loop = loop;
@@ -140,7 +140,7 @@ export class Leader implements ManagerBackend {
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
-      isCaughtUp: () => loop.isCaughtUp,
+      isCaughtUp: () => this.#isServing,
       recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
       observe: (observation: Observation) =>
         loop.observe(observation).then(() => {
@@ -364,6 +364,21 @@ export class Leader implements ManagerBackend {
     if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
   }
 
+  /**
+   * Starts the assignments and the controllers. After `--force-new-cluster`, they wait for the `takeOver` command, which
+   * discards the operations that must not run again.
+   */
+  #startServing(): void {
+    if (this.#isServing || !this.loop.isCaughtUp) return;
+    const { self, store, raft } = this.#options;
+    const { id: raftId, members } = raft.status();
+    const action = getNextMembershipAction({ self, raftId, nodes: store.state.nodes(), members, forgotten: new Set() });
+    if (action?.kind === "takeOver") return;
+    this.#isServing = true;
+    this.sessions.updateAll();
+    this.#startControllers();
+  }
+
   #startControllers(): void {
     const port = this.#createPort();
     this.#controllers = new ControllerRuntime(port, [
@@ -434,6 +449,7 @@ export class Leader implements ManagerBackend {
     for (let steps = 0; steps < 16 && !this.#shutdown.signal.aborted; steps += 1) {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
+      this.#startServing();
       const nodes = [...store.state.nodes()];
       const expiredIds = this.#unknownMembers.findExpired({ nodes, members }, this.joiningRaftIds, clock.monotonic());
       const action = getNextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });

@@ -70,6 +70,8 @@ export interface SingleManager {
   readonly address: string;
   /** Errors that would have terminated the process. */
   readonly fatal: readonly unknown[];
+  /** Replaces `manager`, which is stopped, with a manager that has a new Raft ID. */
+  forceNewCluster(raftId: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -78,7 +80,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
   const directory = mkdtempSync(join(tmpdir(), "skein-manager-"));
   const address = `127.0.0.1:${await freePort()}`;
   const fatal: unknown[] = [];
-  const manager = await Manager.start({
+  const options: ManagerOptions = {
     nodeId: asId("m1"),
     clusterId,
     raftId: 1,
@@ -96,7 +98,8 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     handle: () => Promise.reject(new Error("this test manager does not handle forwarded requests")),
     onFatal: (error) => fatal.push(error),
     onRemoved: () => undefined,
-  });
+  };
+  let manager = await Manager.start(options);
   const signal = AbortSignal.timeout(10_000);
   await manager.seed(seed(address), signal);
   const rows = { gone: "worker", demoted: "worker", w1: "worker", m2: "manager" } as const;
@@ -109,7 +112,11 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     await manager.stop();
     rmSync(directory, { recursive: true, force: true });
   };
-  return { manager, address, fatal, close };
+  const forceNewCluster = async (raftId: number): Promise<void> => {
+    await manager.stop();
+    manager = await Manager.start({ ...options, raftId, formerRaftIds: [options.raftId], bootstrap: false });
+  };
+  return { manager, address, fatal, forceNewCluster, close };
 }
 
 function seed(address: string): Parameters<Manager["seed"]>[0] {

@@ -81,9 +81,16 @@ function restoreBackup({ world }: ScenarioRunner): void {
   world.mustRun({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });
 }
 
-test("does not start a pending release command after a cluster restore until a user requests it", () => {
+function forceNewCluster({ world }: ScenarioRunner): void {
+  world.mustRun({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 9, address: "m1" }, lost: [] });
+}
+
+test.each([
+  ["a cluster restore", restoreBackup],
+  ["--force-new-cluster", forceNewCluster],
+])("does not start a pending release command after %s until a user requests it", (_, recover) => {
   const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
-  restoreBackup(script);
+  recover(script);
   script.run("work");
   expect(getWeb(script).updateStatus?.message).toContain("may already have run");
   expect([...script.world.state.tasks()].map(({ desiredState }) => desiredState)).not.toContain("complete");

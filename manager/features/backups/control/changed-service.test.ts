@@ -203,3 +203,14 @@ test("does not repeat a restore that the node's mark shows as done, as after --f
   const repeated = simulation.restore("restoreService", "w1");
   expect(simulation.settle().getRun(repeated)).toMatchObject({ state: "complete" });
 });
+
+test("discards an unfinished restore and waits for new volume reports after --force-new-cluster", () => {
+  const simulation = new Simulation().deploy();
+  simulation.backUp();
+  const id = simulation.settle().restore("restoreService", "w1");
+  simulation.stepUntil(id, "restore");
+  simulation.run({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 9, address: "m1" }, lost: [] });
+  expect(simulation.runs.map((run) => run.id)).not.toContain(id);
+  expect(simulation.state.volumeReport(asId("w1"))?.isFromBackup).toBe(true);
+  expect(simulation.state.cluster()?.schedulesSuspendedAt).toBeUndefined();
+});
