@@ -69,9 +69,16 @@ export function planRestoreJob(
     volumes: dumpVolumes.map(({ name }) => name),
     ...(kind !== "recover" && { paths: dumpVolumes.map(({ path }) => path) }),
   };
+  const recoveredCopies = kind === "recover" ? listRecoveredCopies(view, input) : [];
+  const keptVolumes = mountedVolumes.filter(
+    (volume) => !dumpVolumes.includes(volume) && recoveredCopies.some(({ id }) => id === volumeId(nodeId, volume.name)),
+  );
+  const newVolumes = mountedVolumes.filter((volume) => !keptVolumes.includes(volume));
+  if (kind === "recover")
+    for (const volume of newVolumes) if (!isRestored(volume)) rejectEmptySharedVolume(view, input, volume);
   // An in-place restore changes only the volumes that are in the backup. A recovery on another node and a verification
-  // in a scratch container both start with no volumes, so they must create every mounted volume.
-  const volumes = (kind === "restore" ? mountedVolumes.filter(isRestored) : mountedVolumes).map((volume) => {
+  // in a scratch container must create every mounted volume that is missing there.
+  const volumes = (kind === "restore" ? mountedVolumes.filter(isRestored) : newVolumes).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
   });
@@ -99,12 +106,57 @@ export function planRestoreJob(
             `the backup contains only a dump, so each of the volumes ${volumes.map(({ name }) => name).join(", ")} starts empty unless the restore command fills it`,
           ]
         : []),
-      ...mountedVolumes
+      ...keptVolumes.map(
+        ({ name }) =>
+          `volume ${name} is shared and was already recovered on this node, so it keeps its current data: to replace that data, run "skein backup restore" afterwards`,
+      ),
+      ...newVolumes
         .filter((volume) => !isRestored(volume))
         .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
       ...unusedParts.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
     ],
   };
+}
+
+/**
+ * Returns the copies that have replaced some of the replica's lost volumes. Such a copy exists after the recovery of
+ * another replica or service that shared these volumes.
+ */
+function listRecoveredCopies(view: View, replica: Replica): readonly Volume[] {
+  const lastNodeId = findLastNode(view, replica);
+  if (lastNodeId === undefined) return [];
+  const volumes = listVolumes(view, replica, lastNodeId);
+  const copies = volumes.flatMap(({ name }) => {
+    const replacedBy = view.volume(volumeId(lastNodeId, name))?.replacedBy;
+    return [...view.volumesNamed(name)].filter(
+      (copy) =>
+        copy.hostname === replacedBy && copy.nodeId !== lastNodeId && mayHoldLocalData(copy) && isReachable(view, copy),
+    );
+  });
+  return copies.length < volumes.length ? copies : [];
+}
+
+/** Throws if the recovery would give another service an empty volume, although that service backs the volume up. */
+function rejectEmptySharedVolume(view: View, replica: Replica, { name }: ReplicaVolume): void {
+  const lastNodeId = findLastNode(view, replica);
+  const copy = lastNodeId && view.volume(volumeId(lastNodeId, name));
+  if (copy === undefined || !mayHoldLocalData(copy)) return;
+  const ownNames = listVolumes(view, replica, copy.nodeId).map((volume) => volume.name);
+  // The other service must back up all shared volumes. Otherwise, each recovery could refer to the other recovery.
+  const owner = listReplicasOnCopy(view, copy).find((other) => {
+    const { id, spec } = other.service;
+    if (id === replica.service.id || spec.Labels[stackLabel] !== replica.service.spec.Labels[stackLabel]) return false;
+    const policy = getBackupPolicy(spec);
+    const sources = policy?.mode === "command" ? findDumpSources(spec) : policy?.sources;
+    const shared = listVolumes(view, other, copy.nodeId).filter((volume) => ownNames.includes(volume.name));
+    return shared.every(({ source }) => sources?.includes(source) === true);
+  });
+  if (owner === undefined) return;
+  const { Name } = owner.service.spec;
+  const command = `skein service recover ${Name} --from-backup${formatSlotFlag(owner.service, owner.slot)}`;
+  throw precondition(
+    `volume ${name} is not in the backup, and service ${Name} would lose it too: run "${command}" first, or, if that service has no backup, run "skein volume forget ${name} --node ${copy.hostname}"`,
+  );
 }
 
 export function isDump({ parts }: StoredBackup): boolean {
@@ -219,7 +271,7 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
 /** Returns warnings about volumes that have the name of a lost volume, but that the replica did not use last. */
 export function describeUnusedCopies(view: View, replica: Replica): readonly string[] {
   return listOwnCopies(view, replica)
-    .filter((copy) => isReachable(view, copy))
+    .filter((copy) => isReachable(view, copy) && !listRecoveredCopies(view, replica).some(({ id }) => id === copy.id))
     .map(
       ({ name, hostname }) =>
         `node ${hostname} also has a volume ${name}, which the recovery does not use or change: to compare the copies, run "skein volume inspect ${name}"`,
@@ -294,11 +346,20 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   // fail the restore.
   if (node.status.state === "down") return "it is down";
   if (node.spec.Availability !== "active") return `its availability is ${node.spec.Availability}`;
-  if (!satisfiesConstraints(getConstraints(replica.service.spec.TaskTemplate), node))
-    return "the service's constraints exclude it";
+  const constraints = getConstraints(replica.service.spec.TaskTemplate);
+  if (!satisfiesConstraints(constraints, node)) return "the service's constraints exclude it";
+  // A recovery on another node would split a shared volume into two independent copies.
+  const recoveredCopies = listRecoveredCopies(view, replica);
+  const shared = recoveredCopies.find(({ nodeId }) => {
+    const sharedNode = view.node(nodeId);
+    return sharedNode !== undefined && satisfiesConstraints(constraints, sharedNode);
+  });
+  if (shared !== undefined && !recoveredCopies.some(({ nodeId }) => nodeId === node.id))
+    return `the shared volume ${shared.name} was already recovered on ${shared.hostname}: use that node`;
   const conflictingVolume = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
     if (copy?.reservedBy !== undefined) return true;
+    if (recoveredCopies.some(({ id }) => id === copy?.id)) return false;
     return copy?.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available";
   });
   if (conflictingVolume === undefined) return undefined;

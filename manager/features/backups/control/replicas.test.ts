@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
+import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
+import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { Simulation } from "./test/simulation.ts";
@@ -97,4 +99,51 @@ test("selects a copy that no replica uses only after the user has abandoned the 
   simulation.run({ kind: "forgetVolume", name: "data", nodeId: asId(second) });
   use(spare);
   expect(start()).toEqual([first, spare]);
+});
+
+/** Starts the service "web" on w1, where it shares the volume "data" with the service "db", and then fails w1. */
+function loseSharedVolume(...options: readonly string[]): Simulation {
+  const simulation = new Simulation().settle();
+  for (const [name, ownOptions] of Object.entries({ db: ["volume+=own:/own", ...options], web: [] })) {
+    const createSpec = (...more: readonly string[]) =>
+      serviceSpec(name, ["volume=data:/data", "skein.backup.to=offsite", ...ownOptions, ...more]);
+    simulation.run({ kind: "createService", spec: createSpec("constraint=node.id==w1") });
+    const { id, meta } = assertPresent(simulation.settle().state.serviceByName(name), name);
+    const spec = createSpec();
+    simulation.run({
+      kind: "updateService",
+      id,
+      version: meta.version,
+      spec,
+      registryAuthFrom: "spec",
+      rollback: false,
+    });
+    simulation.wait(60_000);
+  }
+  simulation.settle().backUp();
+  simulation.settle().run({ kind: "backUpService", id: getWebId(simulation) });
+  simulation.settle().setStatus("w1", "down");
+  return simulation.wait(60_000);
+}
+
+const getWebId = ({ state }: Simulation) => assertPresent(state.serviceByName("web"), "service web").id;
+
+test.each([[[]], [["skein.backup.volumes=own"]]])(
+  "recovers a service onto the node where its shared volume was recovered, and keeps that volume (%j)",
+  (options) => {
+    const simulation = loseSharedVolume(...options);
+    const backup = assertPresent(findBackups(simulation.target.snapshots, "web")[0], "a backup");
+    const request = { id: getWebId(simulation), slot: 1, target: "offsite", backup, nodeId: asId<"node">("w2") };
+    simulation.run({ kind: "recoverService", ...request });
+    simulation.wait(60_000);
+    expect(() => simulation.restore("recoverService", "m1")).toThrow("volume data was already recovered on w2");
+    const id = simulation.restore("recoverService", "w2");
+    expect(simulation.wait(60_000).getRun(id)).toMatchObject({ state: "complete", volumes: ["own"] });
+    expect(listNodes(simulation)).toEqual(["w2", "w2"]);
+  },
+);
+
+test("rejects a recovery that would empty a shared volume which another service backs up", () => {
+  const simulation = loseSharedVolume("skein.backup.volumes=own");
+  expect(() => simulation.restore("recoverService", "w2")).toThrow('"skein service recover web --from-backup" first');
 });
