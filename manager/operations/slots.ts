@@ -48,9 +48,15 @@ export function selectSlots(view: View, service: Service, requested: number | un
 export function selectRestoreSlot(view: View, service: Service, requested: number | undefined): number {
   const { length } = listSlots(view, service);
   if (length === 0 && (requested ?? 1) === 1) return 1;
+  if (requested !== undefined && requested >= 1 && isAwaitingFirstReplicas(service)) return requested;
   if (length > 1 && requested === undefined) {
     const reason = `service ${service.spec.Name} has ${length} replicas: specify the replica with --slot`;
     throw new SkeinError("PRECONDITION", { reason });
   }
   return selectSlots(view, service, requested)[0] ?? 1;
+}
+
+/** Whether the service has zero replicas, and will number its replicas from 1 when it is scaled up. */
+export function isAwaitingFirstReplicas({ spec, stoppedSlots }: Service): boolean {
+  return spec.Mode.Replicated?.Replicas === 0 && stoppedSlots === undefined;
 }

@@ -1,3 +1,4 @@
+import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -98,6 +99,26 @@ function formatFailoverHint(serviceName: string, slotFlag: string): string {
 /** A failover needs the service to have the same volumes as its standby copy. */
 export function formatVolumeRollbackHint(serviceName: string): string {
   return `undo the change of the service's volumes with "skein service rollback ${serviceName}"`;
+}
+
+/**
+ * Returns the advice for a task whose volumes are on this node, except for a shared volume that was replaced on another
+ * node. Copying the remaining volumes to that node keeps the current data of every volume.
+ */
+export function formatSplitVolumesHint(view: View, names: readonly string[], nodeId: NodeId): string | undefined {
+  const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
+  const remaining = copies.filter(mayHoldLocalData);
+  const replacement = copies
+    .filter(({ isStale }) => isStale === true)
+    .flatMap(({ name, replacedBy }) => [...view.volumesNamed(name)].filter(({ hostname }) => hostname === replacedBy))
+    .find((copy) => mayHoldLocalData(copy) && getAvailability(view, copy) === "available");
+  if (replacement === undefined || remaining[0] === undefined) return undefined;
+  const { hostname } = replacement;
+  // A volume with the same name on that node belongs to another replica, and must not be overwritten.
+  if (remaining.some(({ name }) => view.volume(volumeId(replacement.nodeId, name))?.content === "data"))
+    return undefined;
+  const subject = `volume ${remaining.map(({ name }) => name).join(", ")}`;
+  return `to keep all current data, copy ${subject} from ${remaining[0].hostname} to ${hostname}, then run "${formatUseCommand(remaining, hostname)}"`;
 }
 
 /** Returns the advice for a copy that is in the way. */

@@ -23,7 +23,13 @@ import {
   isDetached,
   isReportAwaited,
 } from "./copies.ts";
-import { explainOutdatedCopies, formatLostDataHint, formatOtherCopyHint, formatSlotFlag } from "./hints.ts";
+import {
+  explainOutdatedCopies,
+  formatLostDataHint,
+  formatOtherCopyHint,
+  formatSlotFlag,
+  formatSplitVolumesHint,
+} from "./hints.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
@@ -160,7 +166,7 @@ export class VolumeLocator {
       const locationDescriptions = volumes.map(
         ({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`,
       );
-      const fix = 'copy the volumes to one node, then run "skein volume use VOLUME --node NODE" for each volume';
+      const fix = this.#formatScatteredVolumesFix(copies, slot);
       return {
         kind: "wait",
         reason: `no node has all of the task's volumes (${locationDescriptions.join("; ")}); ${fix}`,
@@ -175,6 +181,22 @@ export class VolumeLocator {
     const hosts = this.#formatHosts(candidates.flat());
     const fix = `compare the copies with "skein volume inspect ${names}", then select a copy with "skein volume use ${names} --node NODE"`;
     return { kind: "wait", reason: `volume ${names} has data on several nodes (${hosts}); ${fix}` };
+  }
+
+  #formatScatteredVolumesFix(copies: readonly Volume[], slot: number): string {
+    const lost = copies.find(
+      (copy) => isDetached(this.#view, copy) || this.#view.node(copy.nodeId)?.status.state === "down",
+    );
+    if (lost !== undefined) {
+      const names = copies.filter(({ nodeId }) => nodeId === lost.nodeId).map(({ name }) => name);
+      const { Name: serviceName, Labels: labels } = this.#service.spec;
+      const [hostname, slotFlag] = [lost.hostname || lost.nodeId, formatSlotFlag(this.#service, slot)];
+      const hint = formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slotFlag });
+      return `the data on ${hostname} is unavailable; ${hint}`;
+    }
+    const names = [...new Set(copies.map(({ name }) => name))];
+    const [hint] = copies.flatMap(({ nodeId }) => formatSplitVolumesHint(this.#view, names, nodeId) ?? []);
+    return hint ?? 'copy the volumes to one node, then run "skein volume use VOLUME --node NODE" for each volume';
   }
 
   /**

@@ -25,7 +25,7 @@ import {
   type ReplicaVolume,
 } from "../../operations/replica.ts";
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
-import { listSlots } from "../../operations/slots.ts";
+import { isAwaitingFirstReplicas, listSlots } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, formatSlotFlag } from "../../volume/hints.ts";
 
@@ -214,6 +214,7 @@ type DataState =
 
 /** Throws if the location of the data is not decided yet. */
 function getDataState(view: View, replica: Replica): DataState {
+  if (hasOnlyOtherSlotsCopies(view, replica)) return { kind: "none" };
   const location = locateReplica(view, replica);
   if (location.kind === "anywhere") return { kind: "none" };
   if (location.kind === "node") {
@@ -228,6 +229,15 @@ function getDataState(view: View, replica: Replica): DataState {
   if (lastNodeId === undefined && reachableCopies.length > 0) throw precondition(location.reason);
   const nodeId = reachableCopies.find((copy) => copy.nodeId === lastNodeId)?.nodeId;
   return nodeId === undefined ? { kind: "lost", cause: location.reason } : { kind: "available", nodeId };
+}
+
+/** At zero replicas, the locator assigns any copy to any slot. A restore must not replace the copy of another slot. */
+function hasOnlyOtherSlotsCopies(view: View, replica: Replica): boolean {
+  if (!isAwaitingFirstReplicas(replica.service) || findLastNode(view, replica) !== undefined) return false;
+  const copies = listOwnCopies(view, replica);
+  const isTaken = (copy: Volume): boolean =>
+    listReplicasOnCopy(view, copy).some(({ service }) => service.id === replica.service.id);
+  return copies.length > 0 && copies.every((copy) => isReachable(view, copy) && isTaken(copy));
 }
 
 function isReachable(view: View, copy: Volume): boolean {

@@ -27,7 +27,12 @@ import type { PlanContext } from "../index/plan-context.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
-import { describeSupersededCopy, excludeCopies, findSupersededCopies } from "./superseded-copies.ts";
+import {
+  describeSupersededCopy,
+  excludeCopies,
+  explainSupersededCopy,
+  findSupersededCopies,
+} from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /**
@@ -347,7 +352,7 @@ class GroupPlacer {
     const { id, slice } = host.node;
     const [supersededCopy] = findSupersededCopies(this.#draft, task, id);
     if (supersededCopy !== undefined)
-      return withExplanation(task, { text: describeSupersededCopy(supersededCopy), filters: [] });
+      return withExplanation(task, { text: explainSupersededCopy(this.#draft, task, supersededCopy), filters: [] });
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
     if (gatewayAddress === undefined) return withExplanation(task, noAddressExplanation);
     const ports = assignHostPorts(this.#draft, task.ports, host);

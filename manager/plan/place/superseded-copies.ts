@@ -5,7 +5,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { Group } from "../../../scheduler/place.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
-import { formatRemoveCopyHint } from "../../volume/hints.ts";
+import { formatRemoveCopyHint, formatSplitVolumesHint } from "../../volume/hints.ts";
 
 /*
  * A move or restore leaves a superseded volume copy behind. Such a copy has outdated or incomplete data, but Docker
@@ -35,4 +35,13 @@ export function describeSupersededCopy(copy: Volume): string {
   const { name, hostname, reservedBy } = copy;
   if (reservedBy !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
   return `volume ${name} on ${hostname} is an old copy: select this copy with "skein volume use ${name} --node ${hostname}", or, ${formatRemoveCopyHint(copy)}`;
+}
+
+/** Explains why a task cannot start on the node of this copy, which may still have the task's other volumes. */
+export function explainSupersededCopy(view: IndexedView, task: Task, copy: Volume): string {
+  const names = getVolumeNames(task, getTemplateNode(copy.nodeId, view.node(copy.nodeId)));
+  const hint = task.homeId === undefined ? undefined : formatSplitVolumesHint(view, names, copy.nodeId);
+  return hint === undefined
+    ? describeSupersededCopy(copy)
+    : `volume ${copy.name} on ${copy.hostname} is an old copy; ${hint}`;
 }

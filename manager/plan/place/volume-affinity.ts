@@ -224,6 +224,10 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
     return `bring ${hostname} back online; ${formatLostDataHint(view, { names, hostname, serviceName, labels, slotFlag })}`;
   }
   if (node.status.state !== "ready") return `the task starts when ${hostname} is ready`;
+  const constraints = getConstraints(task.spec);
+  // A move needs a target that satisfies the constraints.
+  if (![...view.nodes()].some((each) => each.status.state !== "down" && satisfiesConstraints(constraints, each)))
+    return `the service's placement constraints match no available node: change the constraints to include ${hostname}`;
   const fix =
     node.spec.Availability === "active"
       ? `make ${hostname} eligible for the task`

@@ -17,10 +17,10 @@ function deploy(...options: readonly string[]): Simulation {
 }
 
 /** Starts two replicas on w1, which then share its copy. */
-function deployOnOneNode(): Simulation {
-  const simulation = deploy("replicas=2", "constraint=node.id==w1");
+function deployOnOneNode(...options: readonly string[]): Simulation {
+  const simulation = deploy("replicas=2", "constraint=node.id==w1", ...options);
   const { id, meta } = simulation.service;
-  const spec = serviceSpec("db", ["volume=data:/data", "skein.backup.to=offsite", "replicas=2"]);
+  const spec = serviceSpec("db", ["volume=data:/data", "skein.backup.to=offsite", "replicas=2", ...options]);
   simulation.run({ kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false });
   return simulation.wait(60_000);
 }
@@ -131,11 +131,7 @@ const getWebId = ({ state }: Simulation) => assertPresent(state.serviceByName("w
 test.each([[[]], [["skein.backup.volumes=own"]]])(
   "recovers a service onto the node where its shared volume was recovered, and keeps that volume (%j)",
   (options) => {
-    const simulation = loseSharedVolume(...options);
-    const backup = assertPresent(findBackups(simulation.target.snapshots, "web")[0], "a backup");
-    const request = { id: getWebId(simulation), slot: 1, target: "offsite", backup, nodeId: asId<"node">("w2") };
-    simulation.run({ kind: "recoverService", ...request });
-    simulation.wait(60_000);
+    const simulation = recoverWeb(loseSharedVolume(...options));
     expect(() => simulation.restore("recoverService", "m1")).toThrow("volume data was already recovered on w2");
     const id = simulation.restore("recoverService", "w2");
     expect(simulation.wait(60_000).getRun(id)).toMatchObject({ state: "complete", volumes: ["own"] });
@@ -146,4 +142,78 @@ test.each([[[]], [["skein.backup.volumes=own"]]])(
 test("rejects a recovery that would empty a shared volume which another service backs up", () => {
   const simulation = loseSharedVolume("skein.backup.volumes=own");
   expect(() => simulation.restore("recoverService", "w2")).toThrow('"skein service recover web --from-backup" first');
+});
+
+const listErrors = ({ state, service }: Simulation) =>
+  [...state.tasksOfService(service.id)].filter(isLive).map(({ status }) => status.error);
+
+function recoverWeb(simulation: Simulation): Simulation {
+  const backup = assertPresent(findBackups(simulation.target.snapshots, "web")[0], "a backup");
+  const request = { id: getWebId(simulation), slot: 1, target: "offsite", backup, nodeId: asId<"node">("w2") };
+  simulation.run({ kind: "recoverService", ...request });
+  return simulation.wait(60_000);
+}
+
+test("advises a recovery when only the shared volume of a service was recovered", () => {
+  const simulation = recoverWeb(loseSharedVolume());
+  expect(listErrors(simulation)).toEqual([expect.stringContaining('"skein service recover db --from-backup"')]);
+});
+
+test("advises copying the remaining volume when the lost node returns between two recoveries", () => {
+  const simulation = recoverWeb(loseSharedVolume());
+  simulation.setStatus("w1", "ready");
+  const advice = 'copy volume own from w1 to w2, then run "skein volume use own --node w2"';
+  expect(listErrors(simulation.wait(60_000))).toEqual([expect.stringContaining(advice)]);
+  simulation.node("w2").volumes.set("own", 1);
+  simulation.settle().run({ kind: "useVolume", name: "own", nodeId: asId("w2"), allowEmpty: false });
+  expect(listNodes(simulation.wait(60_000))).toEqual(["w2", "w2"]);
+});
+
+test("advises copying the volume of the unrecovered replica when the lost node returns", () => {
+  const simulation = deployOnOneNode("volume+=own{{.Task.Slot}}:/own");
+  simulation.setStatus("w1", "down");
+  simulation.wait(60_000).restore(
+    "recoverService",
+    "w2",
+    simulation.backups.find(({ slot }) => slot === 1),
+  );
+  simulation.wait(60_000).setStatus("w1", "ready");
+  const advice = 'copy volume own2 from w1 to w2, then run "skein volume use own2 --node w2"';
+  expect(listErrors(simulation.wait(60_000))).toContainEqual(expect.stringContaining(advice));
+  simulation.node("w2").volumes.set("own2", 1);
+  simulation.settle().run({ kind: "useVolume", name: "own2", nodeId: asId("w2"), allowEmpty: false });
+  expect(listNodes(simulation.wait(60_000))).toEqual(["w2", "w2"]);
+  expect(listErrors(simulation)).toEqual([undefined, undefined]);
+});
+
+test("advises changing the constraints when they match only the lost node", () => {
+  const simulation = deploy("constraint=node.id==w1");
+  simulation.run({ kind: "createService", spec: serviceSpec("web", ["volume=data:/data", "skein.backup.to=offsite"]) });
+  simulation.settle().run({ kind: "backUpService", id: getWebId(simulation) });
+  simulation.settle().setStatus("w1", "down");
+  recoverWeb(simulation.wait(60_000));
+  expect(listErrors(simulation)).toEqual([expect.stringMatching(/change the constraints to include w2$/)]);
+});
+
+test.each(["data", "data{{.Task.Slot}}"])("restores every replica at zero replicas in a new cluster (%s)", (name) => {
+  const simulation = new Simulation().settle();
+  simulation.target.snapshots = deploy("replicas=3", `volume=${name}:/data`).target.snapshots;
+  const options = [`volume=${name}:/data`, "skein.backup.to=offsite", "replicas=0"];
+  simulation.run({ kind: "createService", spec: serviceSpec("db", options) });
+  const nodes = new Map([
+    [2, "w2"],
+    [1, "w1"],
+    [3, "m1"],
+  ]);
+  for (const [slot, node] of nodes) {
+    const id = simulation.restore(
+      "restoreService",
+      node,
+      simulation.backups.find((each) => each.slot === slot),
+    );
+    expect(simulation.wait(60_000).getRun(id).state).toBe("complete");
+  }
+  simulation.update("replicas=3");
+  const tasks = [...simulation.settle().state.tasks()].filter(isLive);
+  expect(new Map(tasks.map(({ slot, nodeId }) => [slot, nodeId]))).toEqual(nodes);
 });
