@@ -162,7 +162,8 @@ test.each([
     services: [service],
     tasks: [getTask(1, item.other), getTask(2, item.restored)],
   });
-  const { exitCode } = await skein(["backup", "restore", "--slot", "2", "db"], { host: stub.host, directory });
+  const { exitCode, stdout } = await skein(["backup", "restore", "--slot", "2", "db"], { host: stub.host, directory });
+  expect(stdout).toContain("/1 running (replica 2 only)");
   expect(exitCode).toBe(item.exitCode);
 });
 

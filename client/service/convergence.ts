@@ -42,7 +42,7 @@ export interface Convergence {
   readonly targetState: "running" | "complete";
   readonly slots: readonly ReplicaStatus[];
   readonly status: ConvergenceStatus;
-  /** The status message of the rolling update in progress, if any. */
+  /** The status message of the rolling update in progress, or the replica to which the counts are limited. */
   readonly note: string;
   /** How long the service must stay in the desired state before it is considered converged. */
   readonly monitorMs: number;
@@ -122,6 +122,7 @@ export function computeConvergence(input: {
   const { slots, running, desired } = summarizeReplicas(service, tasks, nodes, target);
   if (isStopped(service)) return computeStopProgress(service, input.tasks, nodes);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
+  const isOneOfSeveral = Boolean(target.restoredSlot) && (service.Spec.Mode?.Replicated?.Replicas ?? 0) > 1;
   return {
     name: service.Spec.Name,
     running,
@@ -129,7 +130,7 @@ export function computeConvergence(input: {
     targetState: isJob(service) ? "complete" : "running",
     slots,
     status: evaluateStatus(service, slots, { running, desired, isRollback: target.isRollback === true }),
-    note: getUpdateMessage(service),
+    note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service),
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
     ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
   };
