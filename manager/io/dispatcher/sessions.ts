@@ -29,7 +29,7 @@ export class Sessions {
     this.#assigner = assigner;
     this.#onClosed = onClosed;
     this.#broadcast = new Broadcast(
-      () => [...this.#sessions.keys()],
+      () => this.listNodes(),
       (node) => this.#sessions.get(node)?.update(),
     );
     this.#drains = new DrainCoordinator({
@@ -56,6 +56,10 @@ export class Sessions {
   /** Updates all workers. Used when the manager list changes, and when a new leader has caught up. */
   updateAll(): void {
     if (!this.#closed) this.#broadcast.request("soon");
+  }
+
+  listNodes(): NodeId[] {
+    return [...this.#sessions.keys()];
   }
 
   get(node: NodeId): Session | undefined {

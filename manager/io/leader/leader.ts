@@ -385,6 +385,8 @@ export class Leader implements ManagerBackend {
       createVolumeReportController(port),
       ...this.#options.features.flatMap(({ createControllers }) => createControllers?.(port) ?? []),
     ]);
+    // A node that has already connected sends no further status report that would start its jobs.
+    for (const node of this.sessions.listNodes()) this.#controllers.onSessionChange(node);
   }
 
   #createPort(): FeaturePort & ComponentPort {

@@ -1,7 +1,11 @@
+import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
 import { loadManagerFeatures } from "../../features/registry.ts";
+import type { SessionCall } from "../dispatcher/session.ts";
 import { startManager } from "../test/single-manager.ts";
+import { Leader } from "./leader.ts";
 
 test("starts no controller on the outdated state after --force-new-cluster", async () => {
   const swarm = await startManager();
@@ -17,4 +21,25 @@ test("starts no controller on the outdated state after --force-new-cluster", asy
   onTestFinished(() => spy.mockRestore());
   await swarm.forceNewCluster(2);
   expect(await raftIdAtStart.promise).toBe(2);
+});
+
+test("plans the work of a node that connected before the controllers started after --force-new-cluster", async () => {
+  const swarm = await startManager();
+  onTestFinished(swarm.close);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const feature = (await loadManagerFeatures()).find(({ createControllers }) => createControllers !== undefined);
+  const plannedNode = Promise.withResolvers<NodeId>();
+  const planNode = (nodeId: NodeId) => {
+    plannedNode.resolve(nodeId);
+    return { jobs: [] };
+  };
+  vi.spyOn(assertPresent(feature, "a feature"), "createControllers").mockReturnValue([{ name: "test", planNode }]);
+  const start = vi.spyOn(Leader.prototype, "start").mockImplementation(function (this: Leader) {
+    start.mockRestore();
+    const call = new PassThrough({ objectMode: true }) as unknown as SessionCall;
+    this.sessions.open(asId("w1"), call);
+    this.start();
+  });
+  await swarm.forceNewCluster(2);
+  expect(await plannedNode.promise).toBe("w1");
 });
