@@ -194,3 +194,15 @@ test("rejects both tasks that share a volume which is deleted while their contai
   expect(readStates()).toEqual(["rejected", "rejected"]);
   expect([await engine.volume("data"), await engine.list(label.managed)]).toEqual([undefined, []]);
 });
+
+test("starts a task only after an unassigned task has released the volume, as after --force-new-cluster", async () => {
+  const Mounts: readonly Mount[] = [{ Type: "volume", Source: "data", Target: "/data" }];
+  harness.leader.assign(taskWith("t1", { Mounts, Command: ["stubborn"], StopGracePeriod: 3_600e9 }));
+  await harness.untilState("t1", "running");
+  harness.leader.assign(mounting("t2"));
+  const isWaiting = () => harness.warnings.some((text) => text.includes("still used by container web.1.t1"));
+  await until("t2 starts or waits", () => isWaiting() || harness.leader.lastOf("t2")?.state === "running");
+  expect(engine.calls).not.toContain("start web.1.t2");
+  engine.exit("web.1.t1", 0);
+  await harness.untilState("t2", "running");
+});

@@ -45,6 +45,7 @@ export class VolumeManager {
    */
   async reconcile({ plan, task, hostname, assignments }: VolumeCheckRequest): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkPinnedTaskVolumes({ plan, task, hostname });
+    await this.#checkUnassignedUsers(plan, assignments);
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const requestedVolume = getRequestedVolume(mount);
@@ -147,6 +148,24 @@ export class VolumeManager {
       if (user === undefined) continue;
       const cause = `volume ${name} on node ${hostname} is still used by a task that was started before the host rejoined the swarm`;
       throw precondition(`${cause}: run "docker stop ${user.name}" on that node`);
+    }
+  }
+
+  /**
+   * Throws a retryable error while the container of an unassigned task is still stopping on one of the volumes. After
+   * `swarm restore` or `--force-new-cluster`, the leader has no record of newer tasks, and cannot wait for them to exit.
+   */
+  async #checkUnassignedUsers(plan: ContainerPlan, assignments: Assignments): Promise<void> {
+    const isUnassigned = ({ state, labels }: VolumeUser): boolean =>
+      state === "running" &&
+      label.managed in labels &&
+      label.taskId in labels &&
+      labels[label.nodeId] === plan.labels[label.nodeId] &&
+      !assignments.has(`task/${labels[label.taskId]}`);
+    for (const name of getNodeVolumeSources(plan.spec)) {
+      const user = (await this.#engine.volume(name))?.users.find(isUnassigned);
+      if (user !== undefined)
+        throw new EngineError("away", `volume ${name} is still used by container ${user.name}, which is stopping`);
     }
   }
 
