@@ -102,7 +102,8 @@ test("restarts the task on the source node if the target node's disk fills up du
     });
     expect(await world.move("db", "w2")).toMatchObject({
       State: "failed",
-      Error: expect.stringContaining("No space left"),
+      // The target polls its free space, so rsync can be the first to notice.
+      Error: expect.stringMatching(/not enough disk space|No space left/),
     });
     await world.untilRunningOn("db", "w1");
     await until("the cleanup", async () => (await world.copies("db_data"))["w2"] === undefined);
