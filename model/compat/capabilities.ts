@@ -56,7 +56,8 @@ export function mapCapabilityFlags<Value>(value: Value): Record<CapabilityFlag, 
 
 /** Returns whether the node has reported the capability. Use this to decide whether a node may receive work. */
 export function hasCapability(node: DescribedNode | undefined, capability: Capability): boolean {
-  if (node?.description === undefined) return false;
+  // A corrupt record can have a null description, which must not stop the assignments of all nodes.
+  if (!node?.description) return false;
   const row = capabilities[capability];
   return "flag" in row ? node.description[row.flag] === true : row.isIn(node.description);
 }

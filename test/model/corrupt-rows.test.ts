@@ -61,6 +61,11 @@ test.each(starts)("keeps planning for intact objects when other objects are corr
   for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkIntactObjectsWork(item);
 });
 
+test.each([
+  ["status", 68],
+  ["description", 90],
+])("keeps assigning tasks when a node's %s is missing", (_field, item) => checkIntactObjectsWork(item));
+
 function checkIntactObjectsWork(item: number): void {
   const random = new Random(item);
   const { rows: stored, corruptions: spoilt } = corruptRows(rows, random, mayBeCorrupted);

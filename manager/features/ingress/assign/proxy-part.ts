@@ -26,7 +26,7 @@ export class ProxyPart implements ProxyAssignments {
 
   constructor(view: IndexedView, guard: FaultGuard) {
     this.#guard = guard;
-    for (const node of view.nodes()) this.#setNode(node.id, node);
+    for (const node of view.nodes()) guard.make(node, () => this.#setNode(node.id, node));
     this.#refresh(
       view,
       view.find("service", "trait", "routed").map(({ id }) => id),
