@@ -86,6 +86,11 @@ describe("tags", () => {
     expect(findReleaseNotes(sources.changelog, "1.2.0")).toBe("New\n\n### Part\n");
   });
 
+  test("accepts the tag of this repository's version without changes to the changelog", () => {
+    const changelog = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "utf8");
+    expect(checkTag(`v${version}`, { ...sources, version, changelog })).toEqual([]);
+  });
+
   test.each([
     ["v1.2.1", {}, "package.json has version 1.2.0"],
     ["v1.1.0", { version: "1.1.0" }, "CHANGELOG.md"],
