@@ -7,7 +7,7 @@ import { BackgroundCommand } from "../machines/helpers.ts";
 import { TestRelease } from "../machines/test-release.ts";
 import { ReleaseCluster, waitFor } from "./cluster.ts";
 import { faults, mildFaults } from "./soak-faults.ts";
-import { deployVersion, operations, rowsUrl, siteUrl } from "./soak-stack.ts";
+import { deployVersion, type Operation, operations, rowsUrl, siteUrl } from "./soak-stack.ts";
 import { Writer } from "./soak-writer.ts";
 
 /*
@@ -66,6 +66,9 @@ async function expectRecovery(): Promise<void> {
     return stdout.match(/^Ready (Leader|Reachable|)$/gm)?.length === 4;
   });
   await cluster.waitForSite(siteUrl, /^\d+ /);
+  await waitFor("a usable standby copy", async () => {
+    return (await cluster.try("m1", "skein service failover --dry-run shop_db")).code === 0;
+  });
   for (const writer of [rows, configs]) {
     const before = writer.acknowledged.length;
     await waitFor("an acknowledged write", async () => writer.acknowledged.length > before);
@@ -83,9 +86,24 @@ async function sampleUsage(): Promise<Record<string, number>> {
     pid: Number(pid),
     memoryMb: Math.round((await read(`ps -o rss= -p ${pid}`)) / 1_024),
     descriptors: await read(`ls /proc/${pid}/fd | wc -l`),
-    stateMb: await read("du -smx /var/lib/skein || :"),
+    processes: await read("ps -e --no-headers | wc -l"),
+    // With -x, du would skip every file here, because overlayfs reports different devices for files and directories.
+    stateMb: await read("du -smc /var/lib/skein /run/skein | tail -n 1"),
     engineMb: await read("du -smx /var/lib/docker || :"),
   };
+}
+
+/** Follows the advice to wait for another operation, such as a scheduled backup. Any other error fails the test. */
+async function repeatOperation(operation: Operation, round: number): Promise<void> {
+  await waitFor("the conflicting operation to finish", async () => {
+    try {
+      await operation(cluster, round);
+      return true;
+    } catch (error) {
+      if (getErrorMessage(error).includes("is in progress: wait for it")) return false;
+      throw error;
+    }
+  });
 }
 
 async function runRound(round: number): Promise<void> {
@@ -100,7 +118,7 @@ async function runRound(round: number): Promise<void> {
   const failure = await outcome;
   if (failure !== undefined) {
     console.log(`round ${round}: repeating the operation after: ${failure}`);
-    await operation(cluster, round);
+    await repeatOperation(operation, round);
   }
   samples.push(await sampleUsage());
   console.log(`round ${round}: ${JSON.stringify(samples.at(-1))}`);
@@ -115,6 +133,7 @@ test("recovers from random faults, and loses no acknowledged write", { timeout: 
 test.each([
   ["memoryMb", 20],
   ["descriptors", 20],
+  ["processes", 5],
   ["stateMb", 16],
   ["engineMb", 16],
 ])("%s stays level", (key, tolerance) => {
@@ -127,6 +146,7 @@ test.each([
     );
   };
   console.log(`${key}: ${[0, 1, 2].map(getMedian).join(", ")}`);
+  expect(getMedian(1)).toBeGreaterThan(0);
   expect(getMedian(2)).toBeLessThan(1.1 * getMedian(1) + tolerance);
 });
 
