@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { getErrorMessage } from "../../../base/error.ts";
 import { Random } from "../../../raft/test/random.ts";
 import { quantile } from "../../bench/rest-client.ts";
@@ -57,6 +57,19 @@ afterAll(async () => {
   await cluster.stop();
   release.remove();
 });
+
+afterEach(async ({ task }) => {
+  if (task.result?.state === "fail") await printDiagnostics(task.name);
+});
+
+/** The hosts keep their logs in memory, so the logs are lost when the lab stops. */
+async function printDiagnostics(title: string): Promise<void> {
+  const read = (host: string, line: string) => cluster.sh(host, line).catch(getErrorMessage);
+  const commands = ["node ls", "stack ps --no-trunc shop", "volume ls", "service explain shop_db", "backup runs"];
+  console.log(`failed: ${title}`);
+  for (const command of commands) console.log(await read("m1", `timeout 20 skein ${command}`));
+  for (const host of cluster.hosts) console.log(await read(host, "journalctl --unit skeind --lines 60"));
+}
 
 /** Unlocks the managers, which is the only action that a user must take, and checks that everything else recovers. */
 async function expectRecovery(): Promise<void> {
@@ -118,7 +131,10 @@ async function runRound(round: number): Promise<void> {
   const failure = await outcome;
   if (failure !== undefined) {
     console.log(`round ${round}: repeating the operation after: ${failure}`);
-    await repeatOperation(operation, round);
+    const error = await repeatOperation(operation, round).then(() => undefined, getErrorMessage);
+    if (error !== undefined) await printDiagnostics(error);
+    // The run continues, because an hour is too long to find only one failure.
+    expect.soft(error, `round ${round}`).toBeUndefined();
   }
   samples.push(await sampleUsage());
   console.log(`round ${round}: ${JSON.stringify(samples.at(-1))}`);
