@@ -10,7 +10,7 @@ import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
-import type { Service } from "../../../model/service/service.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import {
   findTasksUsingVolumes,
@@ -19,6 +19,7 @@ import {
   locateReplica,
   type Replica,
 } from "../../operations/replica.ts";
+import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { keepsMinAvailable } from "../../volume/move-checks.ts";
 
@@ -77,7 +78,7 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
       return {
         obstacle: `no task is running, so the dump command cannot run: ${explainMissingTask(view, input, tasks)}`,
       };
-    const taskCommand = running.specVersion === service.specVersion ? command : findOlderDumpCommand(service, running);
+    const taskCommand = isOutdated(running, service, view) ? findOlderDumpCommand(view, service, running) : command;
     if (taskCommand === undefined)
       return {
         obstacle: "the running task is from a version without a dump command: finish the update",
@@ -144,16 +145,16 @@ export function planInspection(
 }
 
 /**
- * Returns the dump command of the version that an outdated task runs. The current command was authorized only for the
- * current version. After a rollback, for example, the task may have privileges that the command's author lacks.
+ * Returns the dump command of the last version that an outdated task matched. The current command was authorized only
+ * for the current version. After a rollback, for example, the task may have privileges that the command's author lacks.
  */
-function findOlderDumpCommand(
-  { previousSpec, previousSpecVersion, revisions }: Service,
-  task: Task,
-): string | undefined {
-  const revision = revisions?.findLast(({ specVersion }) => specVersion === task.specVersion);
-  const spec = previousSpecVersion === task.specVersion ? previousSpec : revision?.spec;
-  return (spec?.Labels ?? task.serviceLabels)[backupLabel.command];
+function findOlderDumpCommand(view: View, service: ConfiguredService, task: Task): string | undefined {
+  const { previousSpec, previousSpecVersion, revisions = [] } = service;
+  const version = [...revisions, { spec: previousSpec, specVersion: previousSpecVersion }].findLast(
+    ({ spec, specVersion }) =>
+      spec !== undefined && specVersion !== undefined && !isOutdated(task, { ...service, spec, specVersion }, view),
+  );
+  return (version?.spec?.Labels ?? task.serviceLabels)[backupLabel.command];
 }
 
 export const tooFewTasksError = `too few other tasks are running to stop this task (${minAvailableLabel})`;

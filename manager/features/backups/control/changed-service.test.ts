@@ -20,6 +20,20 @@ test("runs the dump command of the version that an outdated task has", () => {
   expect(listJobs(simulation)).toMatchObject([{ kind: "dump", command: "dump old" }]);
 });
 
+test.each([
+  ["changed", dump("old"), []],
+  ["added", [], []],
+  ["changed before an update began", dump("old"), ["image=web:2", ...dump("next")]],
+])("runs a dump command that was %s in a task that survived a placement change", (_, initial, update) => {
+  const simulation = new Simulation().deploy(...initial);
+  const [task] = simulation.state.tasks();
+  simulation.update("constraint=node.id!=w2");
+  simulation.wait(60_000).update(...dump("new"));
+  if (update.length > 0) simulation.update(...update);
+  simulation.stepUntil(simulation.backUp(), "store");
+  expect(listJobs(simulation)).toMatchObject([{ command: "dump new", taskId: task.id }]);
+});
+
 test("waits for the new task if the outdated task has no dump command", () => {
   const simulation = new Simulation().deploy();
   simulation.update("image=web:2", ...dump("new"));
