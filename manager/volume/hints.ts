@@ -5,7 +5,7 @@ import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isOutdatedCopy, traceReplacements } from "../../model/volume/mark.ts";
+import { isOutdatedCopy, listReplacements, traceReplacements } from "../../model/volume/mark.ts";
 import { isComplete } from "../../model/volume/standby.ts";
 import { getAvailability } from "./copies.ts";
 
@@ -110,8 +110,8 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   const remaining = copies.filter(mayHoldLocalData);
   const replacement = copies
     .filter(({ isStale }) => isStale === true)
-    .flatMap(({ name, replacedBy }) => [...view.volumesNamed(name)].filter(({ hostname }) => hostname === replacedBy))
-    .find((copy) => mayHoldLocalData(copy) && getAvailability(view, copy) === "available");
+    .flatMap((copy) => listReplacements(view, copy))
+    .find((copy) => getAvailability(view, copy) === "available");
   if (replacement === undefined || remaining[0] === undefined) return undefined;
   const { hostname } = replacement;
   // A volume with the same name on that node belongs to another replica, and must not be overwritten.

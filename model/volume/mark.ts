@@ -77,6 +77,14 @@ export function recordReplacement(view: View, copy: Volume, replaced: readonly V
   };
 }
 
+/** Returns the current copies that took this copy's place, even if the data has moved again since then. */
+export function listReplacements(view: View, { id, name, storeId, replacedBy }: Volume): readonly Volume[] {
+  if (replacedBy === undefined) return [];
+  const current = [...view.volumesNamed(name)].filter((copy) => copy.id !== id && mayHoldLocalData(copy));
+  const recorded = current.filter(({ replaces }) => storeId !== undefined && replaces?.includes(storeId));
+  return recorded.length > 0 ? recorded : current.filter(({ hostname }) => hostname === replacedBy);
+}
+
 /**
  * Whether only a node's mark says that the copy was replaced, as happens after the cluster state is restored. Tasks
  * wait for such a copy until a user selects a copy, because the replacement may be lost or unknown to the cluster.

@@ -13,6 +13,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
+import { listReplacements } from "../../../model/volume/mark.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -126,13 +127,10 @@ function listRecoveredCopies(view: View, replica: Replica): readonly Volume[] {
   const lastNodeId = findLastNode(view, replica);
   if (lastNodeId === undefined) return [];
   const volumes = listVolumes(view, replica, lastNodeId);
-  const copies = volumes.flatMap(({ name }) => {
-    const replacedBy = view.volume(volumeId(lastNodeId, name))?.replacedBy;
-    return [...view.volumesNamed(name)].filter(
-      (copy) =>
-        copy.hostname === replacedBy && copy.nodeId !== lastNodeId && mayHoldLocalData(copy) && isReachable(view, copy),
-    );
-  });
+  const copies = volumes
+    .flatMap(({ name }) => view.volume(volumeId(lastNodeId, name)) ?? [])
+    .flatMap((lost) => listReplacements(view, lost))
+    .filter((copy) => isReachable(view, copy));
   return copies.length < volumes.length ? copies : [];
 }
 

@@ -139,6 +139,16 @@ test.each([[[]], [["skein.backup.volumes=own"]]])(
   },
 );
 
+test("recovers a service onto the node to which its recovered shared volume has switched since", () => {
+  const simulation = recoverWeb(loseSharedVolume());
+  simulation.run({ kind: "stopService", id: getWebId(simulation), stopped: true });
+  simulation.wait(60_000).node("m1").volumes.set("data", 1);
+  simulation.settle().run({ kind: "useVolume", name: "data", nodeId: asId("m1"), allowEmpty: false });
+  expect(() => simulation.restore("recoverService", "w2")).toThrow("volume data was already recovered on m1");
+  const id = simulation.restore("recoverService", "m1");
+  expect(simulation.wait(60_000).getRun(id)).toMatchObject({ state: "complete", volumes: ["own"] });
+});
+
 test("rejects a recovery that would empty a shared volume which another service backs up", () => {
   const simulation = loseSharedVolume("skein.backup.volumes=own");
   expect(() => simulation.restore("recoverService", "w2")).toThrow('"skein service recover web --from-backup" first');
