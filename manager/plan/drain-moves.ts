@@ -11,14 +11,9 @@ import type { Service } from "../../model/service/service.ts";
 import { isLive } from "../../model/task/task.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { listCompleteStandbys } from "../../model/volume/standby.ts";
-import {
-  findServiceProblem,
-  findSourceProblem,
-  findTargetProblem,
-  getSlotVolumes,
-  listSlots,
-  locateSlotData,
-} from "../volume/move-checks.ts";
+import { findServiceProblem, findSourceProblem, findTargetProblem } from "../volume/move-checks.ts";
+import { findSharingProblem } from "../volume/sharing-services.ts";
+import { getSlotVolumes, listSlots, locateSlotData } from "../volume/slot-data.ts";
 import { createPlacementCheck } from "./explain.ts";
 
 /* Decides which volumes to move off a drained node, and selects the destination node. */
@@ -78,6 +73,7 @@ export function chooseMoveTarget(
   const check = createPlacementCheck(view, service);
   const findObstacle = (node: Node): string | undefined =>
     findTargetProblem(view, service, { ...source, to: node.id }) ??
+    findSharingProblem(view, service, { ...source, to: node.id }) ??
     check(node).map((reason) => `${getHostname(node)}: ${reason}`)[0] ??
     (isSupported(node.id) ? undefined : `node ${getHostname(node)} is not connected or runs an older version`);
   const nodes = [...view.nodes()].filter(({ id }) => id !== from).sort((left, right) => (left.id < right.id ? -1 : 1));
@@ -98,5 +94,5 @@ export function chooseMoveTarget(
   const skipped = Math.max(0, attempt - (candidates.some(({ id }) => hasCopy(id)) ? 2 : 1));
   const selectedNode = candidates[skipped % Math.max(1, candidates.length)];
   if (selectedNode !== undefined) return { nodeId: selectedNode.id };
-  return { error: ["no node can receive the volumes", ...obstacles.slice(0, 3)].join("; ") };
+  return { error: ["no node can receive the volumes", ...[...new Set(obstacles)].slice(0, 3)].join("; ") };
 }

@@ -5,7 +5,7 @@ import { getRequestedService, getServingService, isReplica } from "../../../mode
 import type { Service } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import type { Draft } from "../../store/draft.ts";
-import { listDataProblems } from "../../volume/move-checks.ts";
+import { listDataProblems } from "../../volume/slot-data.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getResumedJobFields } from "./job.ts";

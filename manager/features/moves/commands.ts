@@ -36,12 +36,11 @@ import {
   findServiceProblem,
   findSourceProblem,
   findTargetProblem,
-  getSlotVolumes,
   hasSlotStopped,
-  listSlots,
-  locateSlotData,
   mayStopSlot,
 } from "../../volume/move-checks.ts";
+import { findSharingProblem } from "../../volume/sharing-services.ts";
+import { getSlotVolumes, listSlots, locateSlotData } from "../../volume/slot-data.ts";
 import { startMove } from "./api/routes.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
 
@@ -98,7 +97,10 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
   if (from === undefined) throw reject(`no single node has the data of slot ${slot}: see "skein volume ls"`);
   if (from === target.id) throw reject(`its volumes are already on ${getHostname(target)}`);
   const plan = { slot, volumes: getSlotVolumes(draft, service, slot, from), from, to: target.id };
-  const problem = findSourceProblem(draft, service, plan) ?? findTargetProblem(draft, service, plan);
+  const problem =
+    findSharingProblem(draft, service, plan) ??
+    findSourceProblem(draft, service, plan) ??
+    findTargetProblem(draft, service, plan);
   if (problem !== undefined) throw reject(problem);
   const { drainAttempt } = command;
   const id = context.mint();

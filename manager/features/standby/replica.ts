@@ -12,7 +12,8 @@ import { findLastNode, isNodeLost } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { formatVolumeRollbackHint } from "../../volume/hints.ts";
-import { findTargetProblem, getSlotVolumes, locateSlotData } from "../../volume/move-checks.ts";
+import { findTargetProblem } from "../../volume/move-checks.ts";
+import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
 
 /** The current location of a replica's data. */
 export type Source = Pick<Standby, "slot" | "from" | "volumes">;

@@ -21,7 +21,7 @@ import {
 } from "../../volume/copies.ts";
 import { formatLostDataHint, formatSlotFlag, hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
-import { listDataProblems } from "../../volume/move-checks.ts";
+import { listDataProblems } from "../../volume/slot-data.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";

@@ -371,6 +371,16 @@ test("finds a node for the recovery of a deleted volume while an update is held"
   expect(await post("/services/bank_postgres/recover", { DryRun: true })).toMatchObject({ status: 200 });
 });
 
+test("rejects a recovery onto a node that lacks the source of a bind mount", async () => {
+  const { Spec, Version } = (await follower.request("GET", "/services/bank_postgres")).body;
+  Spec.TaskTemplate.ContainerSpec.Mounts.push({ Type: "bind", Source: "/absent/db.conf", Target: "/conf" });
+  await follower.request("POST", `/services/bank_postgres/update?version=${Version.Index}`, Spec);
+  expect(await post("/services/bank_postgres/recover", {})).toMatchObject({
+    status: 400,
+    body: { message: expect.stringContaining("bind mount source /absent/db.conf does not exist") },
+  });
+});
+
 test("records the requests in the audit log, and reveals no secret in any response or log", async () => {
   const audit = JSON.stringify(await get("/audit"));
   for (const entry of ["backup target add offsite", "backup run shop_db", "backup restore shop_db"])

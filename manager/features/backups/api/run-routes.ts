@@ -1,5 +1,7 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { times } from "../../../../base/limit.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
 import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
@@ -9,6 +11,7 @@ import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { parseRunRequest } from "../../../../model/parse/backup/messages.ts";
+import { missingPathsQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
 import { isLive } from "../../../../model/task/task.ts";
@@ -17,6 +20,7 @@ import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
+import { findMissingPath } from "../../../io/volumes/host-paths.ts";
 import { findLastNode, type Replica } from "../../../operations/replica.ts";
 import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
 import {
@@ -85,7 +89,7 @@ export async function handleRestore(
   const service = findRestoredService(manager.view(), call);
   const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
-  const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });
+  const nodeId = await selectDestination(manager, replica, { kind, requested: request.Node }, call.signal);
   const listing = await listServiceBackups(manager, { target, service, from: request.From, nodeId }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backup = selectBackup(view, listing, replica, { request, now });
@@ -206,11 +210,12 @@ function describeMissingBackup(view: View, listing: BackupListing, { service, sl
  * Selects the node to restore to. An in-place restore uses the node that has the replica's data. If no node has the
  * data, or if the run is a recovery, the function selects the eligible node with the fewest tasks.
  */
-function selectDestination(
+async function selectDestination(
   manager: ManagerBackend,
   replica: Replica,
   { kind, requested }: { readonly kind: "restore" | "recover"; readonly requested: string | undefined },
-): NodeId {
+  signal: AbortSignal,
+): Promise<NodeId> {
   const view = manager.view();
   if (kind === "recover") findLostCopies(view, replica);
   const dataNodeId = kind === "restore" ? findRestoreNode(view, replica) : undefined;
@@ -225,10 +230,20 @@ function selectDestination(
       : "it is not connected, or its skeind does not support backups");
   const countTasks = ({ id }: Node): number => [...view.tasksOfNode(id)].filter(isLive).length;
   const nodes = requested === undefined ? [...view.nodes()] : [findNode(view, requested)];
-  const [best] = nodes
+  const candidates = nodes
     .filter((node) => findObstacle(node) === undefined)
     .sort((left, right) => countTasks(left) - countTasks(right) || left.id.localeCompare(right.id));
-  if (best !== undefined) return best.id;
+  // The stored service also has the spec of a held update.
+  const stored = findService(view, replica.service.id);
+  for (const { id } of candidates) {
+    const missing = await findMissingPath(view, stored, { slot: replica.slot, to: id }, async (paths) => {
+      const client = manager.queryClientOf(id);
+      if (!missingPathsQuery.isSupportedBy(client)) return undefined;
+      return await withTimeout(times.requestMs, signal, (within) => missingPathsQuery.send(client, paths, within));
+    });
+    if (missing === undefined) return id;
+    rejectionReasons.set(id, missing);
+  }
   const reasons = nodes.slice(0, 5).map((node) => `${getNodeName(view, node.id)}: ${findObstacle(node)}`);
   throw precondition(`no node can receive the data of service ${replica.service.spec.Name} (${reasons.join("; ")})`);
 }

@@ -8,7 +8,7 @@ import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findNode, findService } from "../../../api/rows.ts";
-import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
+import { listSlots, locateSlotData } from "../../../volume/slot-data.ts";
 
 export function serviceMoveRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/move", role: "view", handle: getMove }];

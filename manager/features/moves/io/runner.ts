@@ -29,10 +29,13 @@ import {
   runQuery,
   withDeadline,
 } from "../../../io/controller/node-operations.ts";
+import { findMissingPath } from "../../../io/volumes/host-paths.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
-import { findOutsideDataProblem, listRequiredPaths } from "../../../operations/task-needs.ts";
+import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { createPlacementCheck } from "../../../plan/explain.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
+import { describeSharingProblem, listSharingSlots } from "../../../volume/sharing-services.ts";
+import { getSlotVolumes } from "../../../volume/slot-data.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 
 /**
@@ -137,21 +140,27 @@ export class MoveRunner {
     }
   }
 
-  /** Throws if the task could not start on the target, or would lose data there. */
+  /** Throws if a task that uses the volumes could not start on the target, or would lose data there. */
   async #checkNodes(): Promise<void> {
-    const { from, to } = this.#move;
     this.#requireEligibleTarget();
-    const required = listRequiredPaths(this.#port.view(), this.#service, this.#move);
-    const paths = required.map(({ path }) => path);
-    const missing = paths.length === 0 ? [] : ((await this.#query(to, missingPathsQuery, paths)) ?? []);
-    const first = required.find(({ path }) => missing.includes(path));
-    if (first !== undefined)
-      throw new Error(
-        `${first.kind} ${first.path} does not exist on ${getNodeName(this.#port, to)}: add it there first`,
-      );
-    const report = (await this.#query(from, outsideDataQuery, this.#volumesQuery)) ?? { hasContainer: false, data: [] };
-    const problem = findOutsideDataProblem(this.#service, report, getNodeName(this.#port, from));
+    const problem = await this.#findHostProblem(this.#service, this.#move.slot);
     if (problem !== undefined) throw new Error(problem);
+    for (const { service, slot } of listSharingSlots(this.#port.view(), this.#service, this.#move)) {
+      const cause = await this.#findHostProblem(service, slot);
+      if (cause !== undefined) throw new Error(describeSharingProblem(this.#service, service, cause));
+    }
+  }
+
+  async #findHostProblem(service: Service, slot: number): Promise<string | undefined> {
+    const { from, to, volumes } = this.#move;
+    const view = this.#port.view();
+    const names = getSlotVolumes(view, service, slot, from).filter((name) => volumes.includes(name));
+    const missing = await findMissingPath(view, service, { slot, to }, (paths) =>
+      this.#query(to, missingPathsQuery, paths),
+    );
+    if (missing !== undefined) return `${missing} first`;
+    const report = await this.#query(from, outsideDataQuery, { serviceId: service.id, names });
+    return findOutsideDataProblem(service, report ?? { hasContainer: false, data: [] }, getNodeName(this.#port, from));
   }
 
   async #prepare(): Promise<SourceReport> {

@@ -8,6 +8,7 @@ import { type CompleteStandby, listCompleteStandbys } from "../../../../model/vo
 import { getStorageName } from "../../../../model/volume/standby-protocol.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
+import { findSharingProblem } from "../../../volume/sharing-services.ts";
 import { findStartProblem } from "../failover.ts";
 import { getNodeName, isSourceLost, type Source } from "../replica.ts";
 import { getRefreshDelayMs, listReplicaStates } from "../status.ts";
@@ -49,6 +50,7 @@ function findFailoverObstacle(view: View, service: Service, source: Source, copy
     ? findStartProblem(view, service, source, copy)
     : (findServiceProblem(service) ??
         findTargetProblem(view, service, { ...source, to: copy.to }) ??
+        findSharingProblem(view, service, { ...source, to: copy.to }) ??
         findSourceProblem(view, service, source));
 }
 

@@ -15,9 +15,9 @@ import type { Standby } from "../../../../model/volume/standby.ts";
 import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
+import { findMissingPath } from "../../../io/volumes/host-paths.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
-import { listRequiredPaths } from "../../../operations/task-needs.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import type { RefreshResult } from "../commands.ts";
 import { findService } from "../placement.ts";
@@ -124,15 +124,12 @@ export class Refresh {
     const port = this.#port;
     const { to } = this.#standby;
     const stored = this.#service;
-    const required = listRequiredPaths(port.view(), stored, this.#standby);
-    const query = { query: missingPathsQuery, request: required.map(({ path }) => path) };
-    const missing =
-      required.length === 0
-        ? []
-        : await runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) => runQuery(port, to, query, timeout));
-    const first = required.find(({ path }) => missing?.includes(path));
-    if (first !== undefined)
-      throw new Error(`${first.kind} ${first.path} does not exist on ${getNodeName(port.view(), to)}: add it there`);
+    const missing = await findMissingPath(port.view(), stored, this.#standby, (request) =>
+      runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) =>
+        runQuery(port, to, { query: missingPathsQuery, request }, timeout),
+      ),
+    );
+    if (missing !== undefined) throw new Error(missing);
     const item = buildImageTask(port.view(), { stored, service: getServingService(stored) }, this.#standby);
     // With skein.pull=always, every refresh would query the registry.
     const task = { ...item, serviceLabels: omit(item.serviceLabels, [pullLabel]) };
