@@ -147,7 +147,8 @@ describe("secrets and configs", () => {
     await user.waitForText("shop_password");
     await user.press("Create secret");
     await field("Name").fill("a/b");
-    await button("Create secret").click();
+    // This click misses if an error message moves the button between the press and the release.
+    await button("Create secret").click({ position: { x: 20, y: 2 } });
     await expectFieldError("Name", "Use up to 64 letters");
     await expectFieldError("Content", "Enter the content.");
     await field("Name").fill("SHOP_password");

@@ -13,6 +13,7 @@ export function Form({ onSubmit, className = "fields", ...form }: FormProps): Re
   return (
     <Root
       {...form}
+      noValidate
       className={className}
       onSubmit={(event) => {
         event.preventDefault();
@@ -105,6 +106,11 @@ export function CheckboxField(props: ValueProps<boolean> & NativeProps<"input">)
   );
 }
 
+/** An error message that appears during a click moves the button away from the pointer, so the click is lost. */
+function isButtonPressed(): boolean {
+  return document.querySelector("button:active") !== null;
+}
+
 function FieldFrame(props: FrameProps & { readonly className?: string; readonly children: ReactElement }): ReactNode {
   const { label, hint, error = "", isLabelHidden, className = "field", children } = props;
   const name = useId();
@@ -123,7 +129,7 @@ function FieldFrame(props: FrameProps & { readonly className?: string; readonly 
           data-error={error}
           aria-invalid={message !== ""}
           aria-describedby={hint === undefined ? undefined : `${name}hint`}
-          onBlur={({ target }) => target.value !== "" && setTouched(true)}
+          onBlur={({ target }) => target.value !== "" && !isButtonPressed() && setTouched(true)}
           onInvalid={() => setTouched(true)}
         >
           {children}
