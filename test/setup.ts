@@ -28,10 +28,10 @@ const forAll = [
   requirements.ssh,
   requirements.sshd,
 ];
-const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish } = requirements;
+const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack } = requirements;
 const forDatabases = [requirements.postgresql, requirements.sqlite, requirements.xfs, requirements.btrfs];
 const forLong = process.argv.includes("long")
-  ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, ...forDatabases]
+  ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ...forDatabases]
   : [];
 await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
 console.log("all requirements are installed");

@@ -100,6 +100,12 @@ export const requirements = {
   attr: defineRequirement("setfattr", "volume move tests", ["attr", "attr", "attr", "attr"]),
   restic: defineRequirement("restic", "volume backups", ["restic", "restic", "restic", "restic"]),
   sshd: defineRequirement("sshd", "SSH tests", ["openssh-server", "openssh-server", "openssh", "openssh-server"]),
+  conntrack: defineRequirement("conntrack", "the package of build 984c749", [
+    "conntrack",
+    "conntrack-tools",
+    "conntrack-tools",
+    "conntrack-tools",
+  ]),
   sudo: defineRequirement("sudo", "SSH tests", ["sudo", "sudo", "sudo", "sudo"]),
   ssh: defineRequirement("ssh", "SSH tests and SFTP backup targets", [
     "openssh-client",
