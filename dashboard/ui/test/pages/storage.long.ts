@@ -435,7 +435,9 @@ describe("all storage pages", () => {
       "Move",
       "Prune",
       "Remove",
+      "Restart",
       "Restore",
+      "Stop",
       "Use another service's backup",
       "Verify",
     ]);
