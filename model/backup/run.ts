@@ -123,6 +123,8 @@ export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryW
   readonly since: Instant;
   readonly lastGoodAt?: Instant;
   readonly lastVerifiedAt?: Instant;
+  /** The replica's newest backup that has passed a verification. */
+  readonly verifiedBackup?: Pick<StoredBackup, "id" | "time">;
   /**
    * Set if the replica's backups were failing when an admin allowed a new repository. Another replica's backup must not
    * use up that permission, because the repository may be lost on several nodes. The replica's next good backup clears it.

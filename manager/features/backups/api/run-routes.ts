@@ -35,6 +35,7 @@ import {
   isDump,
   planRestoreJob,
 } from "../restore-plan.ts";
+import { describeFailedVerification } from "../verification.ts";
 import {
   type BackupListing,
   explainMissingBackups,
@@ -123,6 +124,7 @@ export async function handleRestore(
   const Warnings = [
     ...result.warnings,
     ...describeRisks(manager, replica, backup),
+    ...describeFailedVerification(view, replica, backup, listing.backups),
     ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover"
       ? [...describeNewerCopies(view, replica, backup), ...describeUnusedCopies(view, replica)]

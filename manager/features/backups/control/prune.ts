@@ -115,7 +115,10 @@ export function forgetExpiredSnapshots(
     clusterId: draft.cluster()?.id ?? "",
     service: run.service?.name,
     keep: getRetention(draft, run),
-    inUse: new Set(listUnfinishedRuns(draft).map(({ id, backupId }) => backupId ?? id)),
+    inUse: new Set([
+      ...listUnfinishedRuns(draft).map(({ id, backupId }) => backupId ?? id),
+      ...listVerifiedBackupsToKeep(draft, run),
+    ]),
     includesRecent: run.includesRecent === true,
     now,
   });
@@ -132,6 +135,15 @@ export function forgetExpiredSnapshots(
     finishRun(draft, run, { now });
     draft.drop("backupRun", run.id);
   }
+}
+
+/** The last verified backup may be the only usable backup, until a newer backup passes a verification too. */
+function listVerifiedBackupsToKeep(draft: Draft, { service, target, includesRecent }: BackupRun): readonly string[] {
+  const schedule = draft.backupSchedule(getScheduleId(service?.id, target));
+  const awaitsVerification = schedule?.due.verify !== undefined && includesRecent !== true;
+  return Object.values(schedule?.slots ?? {})
+    .filter(({ failures }) => awaitsVerification || failures?.verify !== undefined)
+    .flatMap(({ verifiedBackup }) => verifiedBackup?.id ?? []);
 }
 
 /** Whether a failed run may have left data in the repository that belongs to no snapshot. */

@@ -1,4 +1,4 @@
-import type { Instant } from "../../../../base/clock.ts";
+import { type Instant, never } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import type { Id, NodeId } from "../../../../base/id.ts";
 import type { BackupJob } from "../../../../model/backup/job.ts";
@@ -139,8 +139,17 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...(isGoodBackup && localWarning !== undefined && { localWarning }),
     ...(isGoodBackup && hasDumpError && { hasDumpError }),
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
+    ...(error === undefined && kind === "verify" && getVerifiedBackup(run, before)),
   };
   draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });
+}
+
+function getVerifiedBackup({ backup, service }: BackupRun, before: SlotStatus): Pick<SlotStatus, "verifiedBackup"> {
+  if (backup === undefined || backup.service !== service?.name) return {};
+  const { id, time } = backup;
+  // Comparing with `lastGoodAt` too lets a new backup win after the clock was set back.
+  const isNewest = time >= Math.min(before.verifiedBackup?.time ?? 0, before.lastGoodAt ?? never);
+  return isNewest ? { verifiedBackup: { id, time } } : {};
 }
 
 /** Stores the reason why the run has been waiting for too long, or clears that reason. */
