@@ -37,17 +37,37 @@ export class DumpDestinations {
   /** Call this just before the command receives the first byte of the dump. */
   async recordFiles(): Promise<void> {
     for (const { name, directory } of this.#volumes)
-      this.#filesBefore.set(name, new Set(await listFileVersions(directory, maxFiles)));
+      this.#filesBefore.set(name, new Set((await listFiles(directory, maxFiles)).map(({ version }) => version)));
   }
 
-  async requireChanges(): Promise<void> {
+  /** Calls `stop`, during which an in-memory database may save the loaded data, or overwrite the restored files. */
+  async checkAcrossShutdown(dumpBytes: number, stop: () => Promise<void>): Promise<void> {
+    const loaded = await this.#listChangedFiles();
+    await stop();
+    for (const [name, files] of await this.#listChangedFiles()) {
+      if (files.length === 0)
+        throw new Error(
+          `the restore command wrote no files to volume ${name}: mount the volume where the application stores its data, or set ${backupLabel.volumes} to only the volumes that the dump fills`,
+        );
+      const path = findOverwrittenFile(loaded.get(name) ?? [], files, dumpBytes);
+      if (path !== undefined)
+        throw new Error(
+          `the application overwrote the restored file ${path} in volume ${name} when it shut down: ${backupLabel.restoreCommand} must load the dump into the running application, or stop it from saving; for Redis, start the command with: redis-cli config set save '' &&`,
+        );
+    }
+  }
+
+  async #listChangedFiles(): Promise<ReadonlyMap<string, readonly FileState[]>> {
+    const changed = new Map<string, readonly FileState[]>();
     for (const { name, directory } of this.#volumes) {
       const before = this.#filesBefore.get(name) ?? new Set();
-      if ((await listFileVersions(directory, before.size + 1)).some((file) => !before.has(file))) continue;
-      throw new Error(
-        `the restore command wrote no files to volume ${name}: mount the volume where the application stores its data, or set ${backupLabel.volumes} to only the volumes that the dump fills`,
+      const files = await listFiles(directory, before.size + maxChangedFiles);
+      changed.set(
+        name,
+        files.filter(({ version }) => !before.has(version)),
       );
     }
+    return changed;
   }
 
   /** Returns the container paths of the service's files that the loaded dump has not recreated, such as uploads. */
@@ -63,6 +83,7 @@ export class DumpDestinations {
 }
 
 const maxFiles = 200_000;
+const maxChangedFiles = 1_000;
 const maxNamedFiles = 10;
 const maxDepth = 4;
 
@@ -108,9 +129,39 @@ async function listEntries(directory: string, depth: number): Promise<readonly E
   return lines.map((line) => ({ path: line.slice(2), isDirectory: line[1] === "d", isEmpty: line[0] === "e" }));
 }
 
-async function listFileVersions(directory: string, limit: number): Promise<readonly string[]> {
-  const script = `find "$1" -type f -printf '%i %C@ %s\\n' 2>/dev/null | head -n "$2"`;
+interface FileState {
+  readonly path: string;
+  readonly bytes: number;
+  readonly version: string;
+}
+
+/**
+ * Returns a file whose restored content the shutdown has discarded. A database may also truncate its log at shutdown, but
+ * then moves that data into other files. A file that has the dump's size is a plain copy, and must not shrink at all.
+ */
+function findOverwrittenFile(
+  loaded: readonly FileState[],
+  saved: readonly FileState[],
+  dumpBytes: number,
+): string | undefined {
+  const sizes = new Map(saved.map(({ path, bytes }) => [path, bytes]));
+  const shrunk = loaded.filter(
+    ({ path, bytes }) => (sizes.get(path) ?? bytes) < (bytes === dumpBytes ? bytes : bytes / 2),
+  );
+  const isLog = ({ path }: FileState): boolean => path.endsWith(".log");
+  const hasOtherData = saved.some(
+    (file) => file.bytes > 0 && !isLog(file) && !shrunk.some(({ path }) => path === file.path),
+  );
+  return hasOtherData ? undefined : shrunk[0]?.path;
+}
+
+async function listFiles(directory: string, limit: number): Promise<readonly FileState[]> {
+  const script = `find "$1" -type f -printf '%i %C@ %s %P\\0' 2>/dev/null | head -z -n "$2"`;
   const args = ["-c", script, "sh", directory, String(limit)];
-  const { stdout } = await promisify(execFile)("sh", args, { maxBuffer: 100 * limit });
-  return stdout.split("\n").filter((line) => line !== "");
+  const { stdout } = await promisify(execFile)("sh", args, { maxBuffer: 1_100 * limit });
+  return [...stdout.matchAll(/(\d+ \S+ (\d+)) ([^\0]*)\0/g)].map(([, version = "", bytes, path = ""]) => ({
+    path,
+    bytes: Number(bytes),
+    version,
+  }));
 }

@@ -39,7 +39,6 @@ export async function restoreBackup(
     const { bytes, findings, scratchData } = await budget.enforce(signal, (within) =>
       fillStagingVolumes(item, job, { repository, directories, budget, destinations }, { ...context, signal: within }),
     );
-    await destinations.requireChanges();
     const otherFiles = await destinations.findOtherFiles(engine);
     const copies = await awaitAll(
       replaced.map(async (volume) => ({ ...volume, staged: await getMountPoint(engine, volume.stagingName) })),
@@ -163,20 +162,25 @@ async function fillStagingVolumes(
     failureController.signal.throwIfAborted();
     requireMostlyRead(bytes, findings.unreadBytes ?? 0);
   };
-  if (dump?.command === undefined && checkCommand === undefined) await loadDump(undefined);
-  else {
+  if (dump?.command === undefined) await loadDump(undefined);
+  if (dump?.command !== undefined || checkCommand !== undefined) {
     if (scratchTask === undefined) throw new Error("there is no task in which to run the restore job's command");
-    const scratch = { runId, task: scratchTask, volumes: job.volumes, keepsData: dump?.command !== undefined };
-    await withScratchContainer(scratch, context, async (containerId) => {
-      await loadDump(containerId);
-      if (scratch.keepsData) {
-        // The scratch container has anonymous volumes in place of the service's other mounts. Omit these.
-        const targets = (scratchTask.spec.ContainerSpec.Mounts ?? []).map(({ Target = "" }) => resolve("/", Target));
-        const found = await findOutsideData(engine, { containerId, volumes: [], signal });
-        scratchData = found.filter(({ path }) => !targets.includes(resolve("/", path)));
+    await withScratchContainer({ runId, task: scratchTask, volumes: job.volumes }, context, async (container) => {
+      if (dump?.command !== undefined) {
+        await container.run(async (containerId) => {
+          await loadDump(containerId);
+          // The scratch container has anonymous volumes in place of the service's other mounts. Omit these.
+          const targets = (scratchTask.spec.ContainerSpec.Mounts ?? []).map(({ Target = "" }) => resolve("/", Target));
+          const found = await findOutsideData(engine, { containerId, volumes: [], signal });
+          scratchData = found.filter(({ path }) => !targets.includes(resolve("/", path)));
+        });
+        await destinations.checkAcrossShutdown(bytes, container.stop);
       }
+      // The check runs after a restart, so that it sees the data that the service would start with.
       if (checkCommand !== undefined)
-        requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
+        await container.run(async (containerId) => {
+          requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
+        });
     });
   }
   return { bytes, findings, scratchData };

@@ -97,7 +97,7 @@ describe("restore", () => {
     expect(read("staging")).toBe("restored");
   });
 
-  test("pipes a dump into the restore command, runs the check command, and stops the temporary container", async () => {
+  test("pipes a dump into the restore command, and runs the check command after a restart", async () => {
     node.engine.onExec = async ({ onOutput }) => {
       await onOutput?.(Buffer.from("insert"));
       return { exitCode: 0, messages: "" };
@@ -116,7 +116,11 @@ describe("restore", () => {
     };
     expect(await node.run(job)).toEqual({ state: "complete", bytes: 6 });
     expect(commands).toEqual(["load insert staging", "check - staging"]);
-    expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
+    expect(node.engine.calls.filter((call) => /^(signal|start|remove) /.test(call)).slice(-3)).toEqual([
+      "signal skein-scratch-run SIGTERM",
+      "start skein-scratch-run",
+      "remove skein-scratch-run",
+    ]);
   });
 
   test("rejects a dump that changes no file in its volume, and reports files in the image's anonymous volumes", async () => {
@@ -154,7 +158,7 @@ describe("restore", () => {
         writeFileSync(node.path(volume, file), "x");
       }
     };
-    async function prepareLoad() {
+    async function prepareLoad(onLoad?: () => void) {
       node.engine.onExec = async ({ onOutput }) => {
         await onOutput?.(Buffer.from("insert"));
         return { exitCode: 0, messages: "" };
@@ -164,12 +168,33 @@ describe("restore", () => {
         node.engine.onExec = async ({ input }) => {
           if (input) await text(input);
           write("staging", files);
+          onLoad?.();
           return { exitCode: 0, messages: "", unreadBytes };
         };
         const dump = { snapshot, command: "load", volumes: ["data"], paths: ["/data"] };
         return node.run({ kind: "restore", volumes: [staged], dump });
       };
     }
+
+    test.each([
+      ["replaces a copy of the dump with an empty database", { "dump.rdb": 6 }, { "dump.rdb": 5 }, "failed"],
+      ["replaces an unpacked dump, and logs that", { "dump.rdb": 900 }, { "dump.rdb": 89, "redis.log": 9 }, "failed"],
+      ["saves the loaded data again", { "dump.rdb": 900 }, { "dump.rdb": 898 }, "complete"],
+      ["saves the loaded data for the first time", {}, { "dump.rdb": 900 }, "complete"],
+      ["moves its log into the data file", { "app.db-wal": 900 }, { "app.db-wal": 32, "app.db": 100 }, "complete"],
+    ])("is checked after a shutdown that %s", async (_, loaded, saved, state) => {
+      const writeSizes = (sizes: Record<string, number>): void => {
+        for (const [file, size] of Object.entries(sizes)) writeFileSync(node.path("staging", file), Buffer.alloc(size));
+      };
+      const load = await prepareLoad(() => writeSizes(loaded));
+      const signal = node.engine.signal.bind(node.engine);
+      node.engine.signal = (...args) => {
+        writeSizes(saved);
+        return signal(...args);
+      };
+      const error = expect.stringContaining("overwrote the restored file dump.rdb");
+      expect(await load([])).toMatchObject({ state, ...(state === "failed" && { error }) });
+    });
 
     test("fails if the command has left most of it unread, and reports a smaller remainder", async () => {
       const load = await prepareLoad();

@@ -25,21 +25,20 @@ export function getScratchName(runId: string): TaskId {
   return asId(`skein-scratch-${runId}`);
 }
 
-/**
- * Starts a temporary container for the service, with the staging volumes mounted. Calls `work` once the container is
- * healthy. If `work` succeeds and `keepsData` is set, the container is stopped gracefully before it is removed.
- */
+interface ScratchContainer {
+  /** Starts the container, and calls `commands` once the container is healthy. */
+  run(commands: (containerId: string) => Promise<void>): Promise<void>;
+  /** Stops the container gracefully, so that the application saves its data. */
+  stop(): Promise<void>;
+}
+
+/** Creates a temporary container for the service, with the staging volumes mounted, and removes it after `work`. */
 export async function withScratchContainer(
-  scratch: {
-    readonly runId: string;
-    readonly task: TaskItem;
-    readonly volumes: readonly StagedVolume[];
-    readonly keepsData: boolean;
-  },
+  scratch: { readonly runId: string; readonly task: TaskItem; readonly volumes: readonly StagedVolume[] },
   context: JobContext,
-  work: (containerId: string) => Promise<void>,
+  work: (container: ScratchContainer) => Promise<void>,
 ): Promise<void> {
-  const { runId, task, volumes, keepsData } = scratch;
+  const { runId, task, volumes } = scratch;
   const { engine, signal } = context;
   try {
     const plan = await context.prepareContainer(
@@ -49,16 +48,17 @@ export async function withScratchContainer(
     const id = await engine.create(toScratchPlan(plan, runId, volumes), signal);
     const files = plan.files.map(({ source }) => source);
     if ((await engine.info()).hasSelinux && files.length > 0) await engine.relabel?.(id, files);
-    await engine.start(id, signal);
-    let status = await inspectRunningContainer(engine, id);
-    for (; status.health === "starting"; status = await inspectRunningContainer(engine, id)) await wait(pollMs, signal);
-    if (status.health === "unhealthy")
-      throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
-    await work(id).catch(async (error: unknown) => {
-      if (!signal.aborted) await inspectRunningContainer(engine, id); // If the container has exited, report its exit instead of the original error.
-      throw error;
+    const graceMs = (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs;
+    await work({
+      run: async (commands) => {
+        await start(id, context);
+        await commands(id).catch(async (error: unknown) => {
+          if (!signal.aborted) await inspectRunningContainer(engine, id); // If the container has exited, report its exit instead of the original error.
+          throw error;
+        });
+      },
+      stop: () => stop(id, graceMs, context),
     });
-    if (keepsData) await stop(status, (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs, context);
   } finally {
     // Ignore a failed removal, because the cleanup of the restore removes the container later. The data is safe in the
     // meantime: the staging volumes cannot replace the service's volumes until the container has stopped.
@@ -113,18 +113,23 @@ async function inspectRunningContainer(engine: Engine, id: string): Promise<Cont
   throw new Error(`the scratch container exited with code ${status.exitCode}${await readLog(engine, id)}`);
 }
 
-/**
- * Sends the stop signal and waits for the grace period. If the process ignores the signal, it is killed when the
- * container is removed.
- */
-async function stop(
-  { id, stopSignal }: ContainerStatus,
-  graceMs: number,
-  { engine, clock, signal }: JobContext,
-): Promise<void> {
-  await engine.signal(id, stopSignal);
+async function start(id: string, { engine, signal }: JobContext): Promise<void> {
+  await engine.start(id, signal);
+  let status = await inspectRunningContainer(engine, id);
+  for (; status.health === "starting"; status = await inspectRunningContainer(engine, id)) await wait(pollMs, signal);
+  if (status.health === "unhealthy") throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
+}
+
+/** Sends the stop signal, and kills the process if it is still running after the grace period. */
+async function stop(id: string, graceMs: number, { engine, clock, signal }: JobContext): Promise<void> {
+  const status = await engine.inspect(id);
+  if (status?.state !== "running") return;
+  await engine.signal(id, status.stopSignal);
   const deadline = clock.monotonic() + Math.max(graceMs, minStopGraceMs);
-  while ((await engine.inspect(id))?.state === "running" && clock.monotonic() < deadline) await wait(pollMs, signal);
+  while ((await engine.inspect(id))?.state === "running") {
+    if (clock.monotonic() >= deadline) await engine.signal(id, "SIGKILL");
+    await wait(pollMs, signal);
+  }
 }
 
 /** Returns the last lines of the container's log, formatted as a suffix for an error message. */
