@@ -18,6 +18,8 @@ interface LostData {
   readonly labels: Labels;
   /** See `formatSlotFlag`. */
   readonly slotFlag: string;
+  /** Set if the node still has the replica's other volumes, so that a backup is restored in place. */
+  readonly hasOtherData?: boolean;
 }
 
 /** Returns the flag with which a restore or recovery selects the slot. Only a service with several replicas needs it. */
@@ -43,14 +45,14 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   );
   const movedCopy = copies.find(({ copiedAt }) => copiedAt !== undefined);
   const oldCopy = copies.find(({ copiedAt }) => copiedAt === undefined);
+  const restore =
+    lost.hasOtherData === true ? `backup restore ${serviceName}` : `service recover ${serviceName} --from-backup`;
   const fixes = [
     ...(movedCopy === undefined
       ? []
       : [`use ${describeMovedCopy(movedCopy)} with "skein volume use ${volumes} --node ${movedCopy.hostname}"`]),
     ...listStandbyFixes(view, lost),
-    ...(backupLabel.to in labels
-      ? [`restore a backup with "skein service recover ${serviceName} --from-backup${slotFlag}"`]
-      : []),
+    ...(backupLabel.to in labels ? [`restore a backup with "skein ${restore}${slotFlag}"`] : []),
     ...(oldCopy === undefined
       ? []
       : [

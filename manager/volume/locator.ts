@@ -285,7 +285,11 @@ export class VolumeLocator {
     // With several replicas, the other copies belong to the other replicas.
     const otherCopyHint = this.#slotCount <= 1 ? formatOtherCopyHint(this.#view, detachedCopies) : undefined;
     const slotFlag = formatSlotFlag(this.#service, slot);
-    const hint = otherCopyHint ?? formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slotFlag });
+    const hasOtherData = copies.some(
+      (other) => mayHoldLocalData(other) && getAvailability(this.#view, other) === "available",
+    );
+    const hint =
+      otherCopyHint ?? formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slotFlag, hasOtherData });
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; ${hint}` };
   }
 

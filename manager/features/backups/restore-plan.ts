@@ -302,7 +302,8 @@ function describeNewerStandby(view: View, { service, slot }: Replica, time: numb
 
 /** A move leaves an old copy behind. */
 function describeNewerOldCopies(view: View, replica: Replica, time: number): readonly string[] {
-  const oldCopies = listOwnCopies(view, replica).flatMap(({ name, hostname }) =>
+  const lostCopies = listOwnCopies(view, replica).filter((copy) => !isReachable(view, copy));
+  const oldCopies = lostCopies.flatMap(({ name, hostname }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>
         copy.replacedBy === hostname &&

@@ -227,3 +227,13 @@ test.each(["data", "data{{.Task.Slot}}"])("restores every replica at zero replic
   const tasks = [...simulation.settle().state.tasks()].filter(isLive);
   expect(new Map(tasks.map(({ slot, nodeId }) => [slot, nodeId]))).toEqual(nodes);
 });
+
+test("advises a restore in place when only one of a replica's volumes was deleted", () => {
+  const simulation = deploy("volume+=own:/own", "constraint=node.id==w1");
+  setStopped(simulation, true);
+  simulation.node("w1").volumes.delete("data");
+  setStopped(simulation.settle(), false);
+  expect(listErrors(simulation)).toEqual([expect.stringContaining('"skein backup restore db"')]);
+  const id = simulation.restore("restoreService", "w1");
+  expect(simulation.wait(60_000).getRun(id).state).toBe("complete");
+});

@@ -26,7 +26,9 @@ export async function requireReplaceable(
   const volume = await requireLocalVolume(engine, name);
   if (!volume.users.every(isStoppedTask)) throw precondition(`volume ${name} already exists, and a container uses it`);
   if (await isMounted(volume.directory))
-    throw precondition(`volume ${name} cannot be replaced, because ${volume.directory} is a mount point`);
+    throw precondition(
+      `volume ${name} cannot be replaced, because ${volume.directory} is a mount point: unmount that disk and remove the volume, or choose another node`,
+    );
   if ((await readdir(volume.directory)).length === 0) return volume;
   // An interrupted attempt of this move installed the volume. If the move had been committed, it would have a mark.
   const isOwn = volume.labels[movedByLabel] === moveId && volume.users.length === 0;
