@@ -40,11 +40,16 @@ test("keeps the old tag if the leader fails while it has the only copy of a laye
   const commit = () => client.commit("app:1", ["base", "new"]);
   const interrupted = commit();
   await until("the second copy to start", async () => stalled.mock.calls.length > 0);
+  await until("the leader's complete copy", async () => {
+    const images = [...(leader.node.presumedLeader()?.manager.view().images() ?? [])];
+    return images.filter(({ holders }) => holders.length > 0).length === 2;
+  });
   await leader.stop();
   resume();
   // The status is either 409 or 503, because the follower may retry the request. It retries if it detects that the old
   // leader did not complete the request.
-  expect([409, 503]).toContain((await interrupted).status);
+  const { status, body } = await interrupted;
+  expect([409, 503], body.message).toContain(status);
 
   const retried = await until("a response from the new leader", async () => {
     const reply = await commit();

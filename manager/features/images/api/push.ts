@@ -139,6 +139,8 @@ async function waitForCopies(
   { stack, digest, name, seeds }: PushTarget,
   requestSignal: AbortSignal,
 ): Promise<CopyResult> {
+  // A repeated push has no seeds if a node already has a complete copy. That node can fail too.
+  const sources = [...seeds, ...(manager.view().image(digest)?.holders ?? [])];
   const watchController = new AbortController();
   const changes = manager.watch(AbortSignal.any([requestSignal, watchController.signal]))[Symbol.asyncIterator]();
   let failureTimer: NodeJS.Timeout | undefined;
@@ -151,13 +153,12 @@ async function waitForCopies(
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
       const holders = listAvailableImageHolders(view, image);
       if (holders.length >= getRequiredImageCopyCount(view)) return { holders };
-      // Ignore download errors while a seed node is still reconnecting after a leader change. Seed nodes are the nodes
-      // that have the uploaded layers.
-      const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
+      // Ignore download errors while a node with the layers is still reconnecting after a leader change.
+      const isReconnecting = sources.some((id) => view.node(id)?.status.state === "unknown");
       const failure = isReconnecting ? undefined : describeStall(view, image);
-      const unavailableSeedNodeId = seeds.find((id) => !isImageStoreAvailable(view.node(id)));
-      if (failure !== undefined && unavailableSeedNodeId !== undefined && holders.length === 0) {
-        const reason = `failed to push image ${name}: node ${getNodeName(view, unavailableSeedNodeId)} failed during the push; push the image again`;
+      const unavailableSourceId = sources.find((id) => !isImageStoreAvailable(view.node(id)));
+      if (failure !== undefined && unavailableSourceId !== undefined && holders.length === 0) {
+        const reason = `failed to push image ${name}: node ${getNodeName(view, unavailableSourceId)} failed during the push; push the image again`;
         throw new SkeinError("CONFLICT", { reason });
       }
       if (!isWatching) return { holders, failure: failure ?? "the nodes did not store the image" };
