@@ -66,6 +66,8 @@ export interface BackupRun
   readonly hasDumpError?: true;
   /** See `SlotStatus.localWarning`. */
   readonly localWarning?: string;
+  /** For a finished verification: the replica's status after it. Unlike a schedule, a run outlives its service. */
+  readonly verification?: Pick<SlotStatus, "verifiedBackup" | "failures">;
   readonly warnings?: readonly string[];
 }
 

@@ -18,7 +18,7 @@ export function describeFailedVerification(
   if (verified !== undefined && backup.time <= verified.time) return [];
   const fix =
     verified === undefined
-      ? `test the backup with "skein backup verify ${service.spec.Name} --backup ${backup.id}"`
+      ? `to find a usable backup, run "skein backup verify ${service.spec.Name} --backup ID" for older backups`
       : `to restore the last verified backup, from ${new Date(verified.time).toISOString()}, pass "--backup ${verified.id}"`;
   return [`the backup may be unusable, because a verification has failed (${failures.verify.error}): ${fix}`];
 }

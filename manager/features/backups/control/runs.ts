@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../../base/assert.ts";
 import { type Instant, never } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import type { Id, NodeId } from "../../../../base/id.ts";
@@ -121,7 +122,9 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   if (schedule?.target !== target || before === undefined || !isTracked || error === cancelledError) return;
   // Verifying an older backup, or another service's, does not show that the newest backup can be restored.
   const { time = now, service: author = service?.name } = run.backup ?? {};
-  const isOtherBackup = time < (before.lastGoodAt ?? time) || author !== service?.name;
+  const isOlder =
+    before.lastGoodAt === undefined ? time <= (before.verifiedBackup?.time ?? 0) : time < before.lastGoodAt;
+  const isOtherBackup = isOlder || author !== service?.name;
   const failures = {
     ...omit(before.failures ?? {}, kind === "verify" && isOtherBackup ? [] : [kind]),
     ...(error !== undefined && { [kind]: { at: now, error } }),
@@ -142,6 +145,24 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...(error === undefined && kind === "verify" && getVerifiedBackup(run, before)),
   };
   draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });
+  if (kind === "verify") recordVerification(draft, run.id, status);
+}
+
+function recordVerification(draft: Draft, runId: string, { verifiedBackup, failures }: SlotStatus): void {
+  const verification = {
+    ...(verifiedBackup && { verifiedBackup }),
+    ...(failures?.verify && { failures: { verify: failures.verify } }),
+  };
+  draft.put("backupRun", { ...assertPresent(draft.get("backupRun", runId), "the finished run"), verification });
+}
+
+/** Returns the results of earlier verifications, which still apply if the service or the replica is created again. */
+export function findLastVerification(view: View, subject: RunSubject, slot: number): BackupRun["verification"] {
+  const { target, repository, service } = subject;
+  return [...view.backupRuns()]
+    .filter((run) => run.verification !== undefined && run.slot === slot && run.service?.name === service?.name)
+    .filter((run) => run.target === target && run.repository === repository)
+    .sort((left, right) => right.number - left.number)[0]?.verification;
 }
 
 function getVerifiedBackup({ backup, service }: BackupRun, before: SlotStatus): Pick<SlotStatus, "verifiedBackup"> {

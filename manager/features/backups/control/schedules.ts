@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { formatRetention } from "../../../../model/backup/retention.ts";
-import { type BackupSchedule, getRunSubject, getScheduleId } from "../../../../model/backup/run.ts";
+import { type BackupSchedule, getRunSubject, getScheduleId, type SlotStatus } from "../../../../model/backup/run.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { type Cron, getNextRun } from "../../../../model/labels/schedule.ts";
@@ -11,7 +11,7 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { queuePruning } from "./prune.ts";
-import { findDuplicateRun, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
+import { findDuplicateRun, findLastVerification, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
 
 /**
  * The subject of a backup schedule. This is either a service with backup labels, or the cluster state on one backup
@@ -101,7 +101,11 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
   // A new retention policy normally applies after the next backup. If the target is full, that backup never succeeds.
   if (stored !== undefined && keep !== undefined && keep !== stored.keep && hasFailingBackups(draft, target))
     queuePruning(draft, getRunSubject(target, service), context);
-  const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? { since: now }]));
+  const createStatus = (slot: number): SlotStatus => ({
+    since: now,
+    ...findLastVerification(draft, getRunSubject(target, service), slot),
+  });
+  const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? createStatus(slot)]));
   const isSuspended = draft.cluster()?.schedulesSuspendedAt !== undefined || (service && isStopped(service.spec));
   const due = (["backup", "verify"] as const).flatMap((kind) => {
     const schedule = subject[kind];
