@@ -116,7 +116,9 @@ function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNull
     `The backup contains ${Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.`,
     `The restore replaces ${Volumes.join(", ")} on ${Hostname}. Changes made after the backup will be missing from the restored data.`,
     ...(Backup.Snapshots.some(({ Volume }) => Volume === undefined)
-      ? ["The dump is loaded into empty volumes. Other files in these volumes, such as uploads, will be missing too."]
+      ? [
+          "The dump is loaded into empty volumes. Other databases and files in these volumes, such as uploads, will be missing too.",
+        ]
       : []),
     ...(Abandons.length === 0
       ? []

@@ -13,7 +13,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
-import { listReplacements } from "../../../model/volume/mark.ts";
+import { isOutdatedCopy, listReplacements } from "../../../model/volume/mark.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -28,7 +28,7 @@ import {
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
 import { isAwaitingFirstReplicas, listSlots } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { describeMovedCopy, formatSlotFlag } from "../../volume/hints.ts";
+import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag } from "../../volume/hints.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -83,7 +83,8 @@ export function planRestoreJob(
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
   });
-  const checkCommand = kind === "verify" ? policy?.verifyCommand : undefined;
+  // Only the user's check can show that the application has accepted a dump.
+  const checkCommand = kind === "verify" || dump !== undefined ? policy?.verifyCommand : undefined;
   const effect = kind === "restore" ? "keeps its current data" : "starts empty";
   const unusedParts = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
   const lastFindings = view.backupSchedule(service.id)?.slots[input.slot]?.outsideData ?? [];
@@ -298,6 +299,16 @@ function describeNewerStandby(view: View, { service, slot }: Replica, time: numb
   return [
     `node ${getNodeName(view, standby.to)} has a standby copy from ${new Date(standby.capturedAt).toISOString()}, which is newer than the backup: to use that copy instead, run "${command}"`,
   ];
+}
+
+/** Returns a warning if the restore replaces an outdated copy, because the replica's current data may be intact. */
+export function describeOutdatedDestination(view: View, replica: Replica, nodeId: NodeId): readonly string[] {
+  const [first, ...more] = listOwnCopies(view, replica).filter(
+    (copy) => copy.nodeId === nodeId && isOutdatedCopy(copy),
+  );
+  return first === undefined
+    ? []
+    : [`the restore may be unnecessary, because ${explainOutdatedCopies(view, [first, ...more])}`];
 }
 
 /** A move leaves an old copy behind. */

@@ -29,3 +29,21 @@ test("warns about the backups since the last verified backup, and names that bac
       .map((backup) => describeFailedVerification(state, { service, slot: 1 }, backup, backups)),
   ).toEqual([[], [warning], [warning]]);
 });
+
+test("keeps the last verified backup after the service is removed and deployed again", () => {
+  const { simulation, verifiedId } = failSecondVerification();
+  const { id, spec } = simulation.service;
+  simulation.run({ kind: "removeService", id });
+  simulation.wait(60_000).run({ kind: "createService", spec });
+  simulation.settle().run({ kind: "pruneBackups", id: simulation.service.id, includesRecent: true });
+  expect(simulation.settle().backups.map((backup) => backup.id)).toContain(verifiedId);
+});
+
+test("runs the verify command before a dump replaces the service's data", () => {
+  const settings = ["command=dump", "restore-command=load", "verify-command=check", "volumes=data"];
+  const simulation = new Simulation().deploy(...settings.map((setting) => `skein.backup.${setting}`));
+  simulation.backUp();
+  const id = simulation.settle().restore("restoreService", "w1");
+  simulation.stepUntil(id, "restore");
+  expect(simulation.getRun(id).job?.spec).toMatchObject({ checkCommand: "check", precedesInstall: true });
+});

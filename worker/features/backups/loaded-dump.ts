@@ -52,7 +52,7 @@ export class DumpDestinations {
       const path = findOverwrittenFile(loaded.get(name) ?? [], files, dumpBytes);
       if (path !== undefined)
         throw new Error(
-          `the application overwrote the restored file ${path} in volume ${name} when it shut down: ${backupLabel.restoreCommand} must load the dump into the running application, or stop it from saving; for Redis, start the command with: redis-cli config set save '' &&`,
+          `the application overwrote the restored file ${path} in volume ${name} when it shut down: ${backupLabel.restoreCommand} must load the dump into the running application; if the application reads its files only at startup, as Redis does, back it up in pause mode instead, and see "Restore with restic alone" in the backup guide for this dump`,
         );
     }
   }
@@ -152,7 +152,7 @@ function findOverwrittenFile(
   const hasOtherData = saved.some(
     (file) => file.bytes > 0 && !isLog(file) && !shrunk.some(({ path }) => path === file.path),
   );
-  return hasOtherData ? undefined : shrunk[0]?.path;
+  return shrunk.find(({ bytes }) => bytes === dumpBytes || !hasOtherData)?.path;
 }
 
 async function listFiles(directory: string, limit: number): Promise<readonly FileState[]> {

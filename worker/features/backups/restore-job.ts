@@ -5,6 +5,7 @@ import { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { awaitAll } from "../../../base/io/parallel.ts";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
+import { backupLabel } from "../../../model/labels/features/backups.ts";
 import type { OutsideData } from "../../../model/service/outside-data.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -18,6 +19,8 @@ import { requireNoNestedMounts, requireSpaceForCopies } from "./restore-copy.ts"
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
 import type { BackupStore } from "./store.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
+
+const skipCheckHint = `; select another backup with --backup, or remove the label ${backupLabel.verifyCommand} to restore this backup unchecked`;
 
 /** Restores a backup into new staging volumes. If the job is retried, it starts over with empty volumes. */
 export async function restoreBackup(
@@ -179,7 +182,8 @@ async function fillStagingVolumes(
       // The check runs after a restart, so that it sees the data that the service would start with.
       if (checkCommand !== undefined)
         await container.run(async (containerId) => {
-          requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
+          const result = await engine.exec(containerId, { command: checkCommand, signal });
+          requireSuccessfulExit("check", result, job.precedesInstall === true ? skipCheckHint : "");
         });
     });
   }

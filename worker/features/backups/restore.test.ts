@@ -177,7 +177,7 @@ describe("restore", () => {
     }
 
     test.each([
-      ["replaces a copy of the dump with an empty database", { "dump.rdb": 6 }, { "dump.rdb": 5 }, "failed"],
+      ["replaces a copy of the dump with an empty database", { "dump.rdb": 6 }, { "dump.rdb": 5, output: 9 }, "failed"],
       ["replaces an unpacked dump, and logs that", { "dump.rdb": 900 }, { "dump.rdb": 89, "redis.log": 9 }, "failed"],
       ["saves the loaded data again", { "dump.rdb": 900 }, { "dump.rdb": 898 }, "complete"],
       ["saves the loaded data for the first time", {}, { "dump.rdb": 900 }, "complete"],

@@ -36,10 +36,16 @@ export function backUpState(
   });
 }
 
-export function requireSuccessfulExit(purpose: "dump" | "restore" | "check", { exitCode, messages }: ExecResult): void {
+export function requireSuccessfulExit(
+  purpose: "dump" | "restore" | "check",
+  { exitCode, messages }: ExecResult,
+  advice = "",
+): void {
   if (exitCode === 0) return;
   const hint = exitCode === 126 && messages === "" ? ": the image must contain sh" : "";
-  throw new Error(`the ${purpose} command exited with code ${exitCode}${messages === "" ? hint : `: ${messages}`}`);
+  throw new Error(
+    `the ${purpose} command exited with code ${exitCode}${messages === "" ? hint : `: ${messages}`}${advice}`,
+  );
 }
 
 async function backUpFile(

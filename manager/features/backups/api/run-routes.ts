@@ -6,7 +6,7 @@ import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
 import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { backupLabel, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
@@ -27,6 +27,7 @@ import {
   checkDestination,
   describeAmbiguousDump,
   describeNewerCopies,
+  describeOutdatedDestination,
   describeUnusedCopies,
   findDumpSources,
   findLostCopies,
@@ -128,7 +129,7 @@ export async function handleRestore(
     ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover"
       ? [...describeNewerCopies(view, replica, backup), ...describeUnusedCopies(view, replica)]
-      : []),
+      : describeOutdatedDestination(view, replica, nodeId)),
   ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
 }
@@ -257,6 +258,9 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
     backup.clusterId !== manager.view().cluster()?.id && "the backup was made by another cluster",
     backup.service !== service.spec.Name && `the backup was made by service ${backup.service}`,
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
+    isDump(backup) &&
+      !(backupLabel.verifyCommand in service.spec.Labels) &&
+      `without ${backupLabel.verifyCommand}, Skein cannot check that the application has loaded the dump: check the data afterwards`,
     backup.mode === "live" && "the backup was made while the task was running, so its files may be inconsistent",
     backup.image !== undefined &&
       backup.image !== toTagValue(Image) &&

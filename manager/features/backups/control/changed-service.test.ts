@@ -6,6 +6,7 @@ import { isAvailable } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { volumeReport } from "../../../plan/scenario/volumes.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
+import { describeOutdatedDestination } from "../restore-plan.ts";
 import { dayMs, Simulation } from "./test/simulation.ts";
 
 /* Tests backup runs of a service whose spec or replicas change around them. */
@@ -216,6 +217,16 @@ test("does not repeat a restore that the node's mark shows as done, as after --f
   expect(simulation.settle().getRun(id)).toMatchObject({ error: expect.stringContaining("nothing was changed") });
   const repeated = simulation.restore("restoreService", "w1");
   expect(simulation.settle().getRun(repeated)).toMatchObject({ state: "complete" });
+});
+
+test("warns that a restore would replace a copy that its node has marked as outdated", () => {
+  const simulation = new Simulation().deploy();
+  const mark = { at: simulation.leader.now + 1_000, isSuperseded: true, replacedBy: "w2" };
+  simulation.leader.now += 60_000;
+  const volumes = ["data", "wal"].map((name) => ({ name, content: "data" as const, mark }));
+  simulation.run({ kind: "reportVolumes", nodeId: asId("w1"), inventory: { storeId: "w1", volumes } });
+  const warnings = describeOutdatedDestination(simulation.state, { service: simulation.service, slot: 1 }, asId("w1"));
+  expect(warnings).toEqual([expect.stringContaining("replaced by the copy on w2")]);
 });
 
 test("discards an unfinished restore and waits for new volume reports after --force-new-cluster", () => {
