@@ -162,6 +162,8 @@ export interface RestoreJob {
    * After the restore, runs `sh -c checkCommand` in the temporary container. The job fails if the exit code is not 0.
    */
   readonly checkCommand?: string;
+  /** Like `checkCommand`, but runs on a trial restore that is then discarded, because the command may change the data. */
+  readonly trialCommand?: string;
   /**
    * Set for a verification. The node reads everything from the target instead of its cache, as a new node would. The
    * job fails if the repository lacks `lastBackup`.

@@ -95,7 +95,7 @@ export function planRestoreJob(
       volumes,
       ...(dump && { dump: { snapshot: dump, ...(command !== undefined && { command, ...destinations }) } }),
       ...(kind !== "verify" && { precedesInstall: true }),
-      ...(checkCommand !== undefined && { checkCommand }),
+      ...(checkCommand !== undefined && (kind === "verify" ? { checkCommand } : { trialCommand: checkCommand })),
     },
     warnings: [
       ...(outsideData.length > 0
@@ -253,7 +253,8 @@ export function findRestoreNode(view: View, replica: Replica): NodeId | undefine
   // would suggest abandoning the data before restoring the backup.
   const [cause, ...fixes] = state.cause.split("; ");
   const recovery = `to start it from a backup, run "skein service recover ${Name} --from-backup${formatSlotFlag(replica.service, replica.slot)}"`;
-  const fix = [...fixes.filter((each) => each.includes("skein volume use")), recovery].join("; ");
+  const kept = fixes.filter((each) => each.includes("skein volume use"));
+  const fix = (kept.some((each) => each.includes("--from-backup")) ? kept : [...kept, recovery]).join("; ");
   throw precondition(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
 }
 

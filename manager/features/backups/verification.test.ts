@@ -45,5 +45,5 @@ test("runs the verify command before a dump replaces the service's data", () => 
   simulation.backUp();
   const id = simulation.settle().restore("restoreService", "w1");
   simulation.stepUntil(id, "restore");
-  expect(simulation.getRun(id).job?.spec).toMatchObject({ checkCommand: "check", precedesInstall: true });
+  expect(simulation.getRun(id).job?.spec).toMatchObject({ trialCommand: "check", precedesInstall: true });
 });

@@ -361,7 +361,7 @@ export class Storage {
       const action = job.kind === "install" ? "overwrote" : "backed up";
       for (const { name } of job.volumes) checkDataAccess(user, action, getStack(name));
     } else if (job.kind === "restore") {
-      const commands = [job.dump?.command, job.checkCommand].flatMap((command) => command ?? []);
+      const commands = [job.dump?.command, job.checkCommand, job.trialCommand].flatMap((command) => command ?? []);
       if (scratchTask !== undefined) checkContainerAccess(scratchTask, commands);
       // An admin who restores a backup into a service gives its data to that service.
       const reader = run.kind === "verify" && commands.some(isDeployerCommand) ? (user ?? "ci") : user;

@@ -93,6 +93,18 @@ describe.runIf(process.getuid?.() === 0)("restore", () => {
     expect((await node.run(job)).error).toContain("wrote no files to volume data");
   });
 
+  test("discards the writes of a trial command, and fails if that command fails", async () => {
+    const job = { ...(await backUpDump(Buffer.from("insert"))), precedesInstall: true } as const;
+    node.engine.onExec = async ({ command }) => {
+      appendFileSync(node.path("staging", "rows"), command);
+      return { exitCode: Number(command === "false"), messages: "" };
+    };
+    const dump = { ...job.dump, volumes: [] };
+    expect((await node.run({ ...job, dump, trialCommand: "delete" })).state).toBe("complete");
+    expect(read("staging")).toBe("load");
+    expect((await node.run({ ...job, dump, trialCommand: "false" })).error).toContain("may be incomplete");
+  });
+
   test("does not replace a volume that has a file system mounted inside", async () => {
     mountDisk(node.path("data", "archive"), 1);
     const report = await node.run({ kind: "restore", volumes: [staged], precedesInstall: true });

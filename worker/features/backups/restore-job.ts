@@ -3,6 +3,7 @@ import { lstat, readdir, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Transform } from "node:stream";
 import { promisify } from "node:util";
+import { omit } from "../../../base/collections.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
 import { backupLabel } from "../../../model/labels/features/backups.ts";
@@ -20,7 +21,7 @@ import { removeScratchContainer, withScratchContainer } from "./scratch-containe
 import type { BackupStore } from "./store.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
 
-const skipCheckHint = `; select another backup with --backup, or remove the label ${backupLabel.verifyCommand} to restore this backup unchecked`;
+const skipCheckHint = `; the loaded data may be incomplete, so check ${backupLabel.restoreCommand}, or select another backup with --backup; if the check itself is wrong, correct or remove ${backupLabel.verifyCommand}`;
 
 /** Restores a backup into new staging volumes. If the job is retried, it starts over with empty volumes. */
 export async function restoreBackup(
@@ -30,6 +31,8 @@ export async function restoreBackup(
   context: JobContext,
 ): Promise<JobResult> {
   const { engine, signal } = context;
+  if (job.trialCommand !== undefined)
+    await restoreBackup(item, { ...omit(job, ["trialCommand"]), checkCommand: job.trialCommand }, repository, context);
   const replaced = job.precedesInstall === true ? await findExistingVolumes(job, engine) : [];
   for (const { name, current } of replaced) await requireNoNestedMounts(name, current);
   const directories = await createStagingVolumes(item.runId, job, context);
