@@ -83,6 +83,7 @@ function mergeReportedVolume(
   const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
   if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
   const after = { ...omit(before, ["stack", "mark", "isDeleted"]), ...volume, ...locationFields };
+  if (volume.content === "data" && isRefilledByUser(draft, before)) return { ...after, isUnconfirmed: true };
   // An empty volume does not take the place of data that was deleted or is in the node's previous volume store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
   if (!isEmpty || !mayHoldLocalData(before)) return after;
@@ -92,6 +93,12 @@ function mergeReportedVolume(
   const isLost =
     before.isDeleted === true && findMountingTasks(draft, before).every(({ status }) => status.state !== "running");
   return isLost ? before : after;
+}
+
+/** A copy that a move or a restore has just created can also appear as deleted, but it is then chosen or in use. */
+function isRefilledByUser(draft: Draft, copy: Volume): boolean {
+  const isIdle = copy.isChosen !== true && findMountingTasks(draft, copy).length === 0;
+  return copy.isDeleted === true && isIdle && mayHoldLocalData(copy) && isUsedByService(draft, copy);
 }
 
 /** Later decisions count up from a mark's time, so a node must not be able to use up the range of safe integers. */

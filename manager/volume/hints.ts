@@ -156,6 +156,11 @@ export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...V
   return `${subject} is outdated: it ${cause} before the cluster was recovered from an older state; ${fix}`;
 }
 
+export function explainUnconfirmedCopies(copies: readonly Volume[], hostname: string): string {
+  const subject = `volume ${copies.map(({ name }) => name).join(", ")} was deleted on ${hostname} and has files again`;
+  return `${subject}; when its files are complete, run "${formatUseCommand(copies, hostname)}"`;
+}
+
 function formatUseCommand(copies: readonly Volume[], hostname: string): string {
   return `skein volume use ${[...new Set(copies.map(({ name }) => name))].join(" ")} --node ${hostname}`;
 }

@@ -25,6 +25,7 @@ import {
 } from "./copies.ts";
 import {
   explainOutdatedCopies,
+  explainUnconfirmedCopies,
   formatLostDataHint,
   formatOtherCopyHint,
   formatSlotFlag,
@@ -268,6 +269,8 @@ export class VolumeLocator {
       const [outdated, ...more] = copies.filter(isOutdatedCopy);
       if (outdated !== undefined)
         return { kind: "wait", reason: explainOutdatedCopies(this.#view, [outdated, ...more]) };
+      const unconfirmed = copies.filter(({ isUnconfirmed }) => isUnconfirmed === true);
+      if (unconfirmed.length > 0) return { kind: "wait", reason: explainUnconfirmedCopies(unconfirmed, copy.hostname) };
       const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
       if (!isCurrent) return waitForReports([copy.hostname]);
@@ -277,10 +280,10 @@ export class VolumeLocator {
     const hostname = copy.hostname || copy.nodeId;
     const cause =
       copy.isDeleted === true
-        ? `was deleted on ${hostname}; create the volume there and restore its files`
+        ? `was deleted on ${hostname}; stop the service, create the volume there and restore its files`
         : getAvailability(this.#view, copy) === "removed"
           ? `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`
-          : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
+          : `was on ${hostname}, but that node now has a different host or Docker data directory; stop the service and restore the volume`;
     const { Name: serviceName, Labels: labels } = this.#service.spec;
     // With several replicas, the other copies belong to the other replicas.
     const otherCopyHint = this.#slotCount <= 1 ? formatOtherCopyHint(this.#view, detachedCopies) : undefined;

@@ -61,6 +61,8 @@ export interface Volume extends ReportedVolume {
   readonly copiedAt?: Instant;
   /** True if the volume was deleted on its node while a service needed the data. */
   readonly isDeleted?: boolean;
+  /** Set if a deleted volume has files again. Tasks wait for `skein volume use`, because the files may be incomplete. */
+  readonly isUnconfirmed?: true;
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
   readonly decidedAt?: Instant;
   /** The hostname of the node whose copy took the place of this copy. */
@@ -78,6 +80,7 @@ const abandonmentFields = [
   "keptFor",
   "copiedAt",
   "replacedBy",
+  "isUnconfirmed",
 ] as const;
 
 /**
