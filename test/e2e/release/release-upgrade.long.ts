@@ -19,7 +19,9 @@ beforeAll(() => release.build(), 900_000);
 afterAll(() => release.remove());
 
 async function install(cluster: ReleaseCluster, commit: string): Promise<void> {
-  await cluster.boot(`dpkg --install /mnt/${relative(root, await buildOlderPackage(commit))}`);
+  const file = `/mnt/${relative(root, await buildOlderPackage(commit))}`;
+  // The package of 984c749 enables its units only while systemd is running.
+  await cluster.boot(`dpkg --install ${file} && systemctl enable skeind.socket skeind.service`);
   await cluster.loadImages();
   await cluster.sh("m1", "skein swarm init --advertise-addr 10.99.0.11");
   for (const host of ["m2", "m3", "w1"]) {
