@@ -22,6 +22,8 @@ type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthCo
 const dialBackTimeoutMs = 5_000;
 /** How long a single call waits for a new manager to catch up. This is much shorter than the caller's timeout. */
 const catchUpTimeoutMs = 5_000;
+/** A busy host can miss heartbeats while it receives a large snapshot, so one missed check must not end its join. */
+const reachabilityChecks = 3;
 
 /**
  * Adds a node with a manager certificate to the Raft cluster, after verifying that the leader can reach its address.
@@ -81,21 +83,24 @@ export async function addManager(
  * take minutes if the state is large and the link is slow. The member remains a learner during that time, and the state
  * transfer continues between calls.
  */
-async function addVoter(
+export async function addVoter(
   raft: RaftNode,
   member: { readonly id: number; readonly address: string },
   signal: AbortSignal,
 ): Promise<void> {
-  const timeout = AbortSignal.timeout(catchUpTimeoutMs);
-  try {
-    await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
-  } catch (error) {
-    if (error !== timeout.reason) throw error;
+  for (let check = 1; check <= reachabilityChecks; check += 1) {
+    const timeout = AbortSignal.timeout(catchUpTimeoutMs);
+    try {
+      await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
+      return;
+    } catch (error) {
+      if (error !== timeout.reason) throw error;
+    }
     const isReachable = raft.status().members.some(({ id, reachable }) => id === member.id && reachable === true);
     if (isReachable) throw new InProgressError(`the manager at ${member.address} is still receiving the cluster state`);
-    const reason = `failed to add the manager at ${member.address}: it does not respond to Raft messages`;
-    throw new SkeinError("UNAVAILABLE", { reason }, error);
   }
+  const reason = `failed to add the manager at ${member.address}: it does not respond to Raft messages`;
+  throw new SkeinError("UNAVAILABLE", { reason });
 }
 
 /** Removes a manager from Raft, even if it has not finished joining. The node remains in the swarm as a worker. */
