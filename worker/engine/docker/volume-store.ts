@@ -242,7 +242,11 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
  * Returns the host directory that contains the volume's files. Returns undefined if the files are not on this host, or
  * are visible only while a container mounts the volume.
  */
-function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
+export function getVolumeDirectory({
+  Driver,
+  Options,
+  Mountpoint,
+}: Pick<VolumeResponse, "Driver" | "Options" | "Mountpoint">): string | undefined {
   const { device = "", o = "" } = Options ?? {};
   if (!isLocalVolume(Driver, Options ?? {})) return undefined;
   if (device === "") return Mountpoint;
@@ -269,7 +273,7 @@ async function readMark(volume: ListedVolume): Promise<VolumeMark | undefined> {
 }
 
 /** Returns true if the directory is empty or missing. An unreadable directory is assumed to contain data. */
-async function isEmpty(directory: string | undefined): Promise<boolean> {
+export async function isEmpty(directory: string | undefined): Promise<boolean> {
   if (directory === undefined) return false;
   try {
     for await (const _ of await opendir(directory, { bufferSize: 1 })) return false;

@@ -1,10 +1,9 @@
-import { readFile, realpath } from "node:fs/promises";
 import type { DirectoryInfo } from "../../../model/backup/directory.ts";
 import type { BackupChecks, JobReport, LastBackup, RepositoryExpectation } from "../../../model/backup/job.ts";
 import { containsLastBackup } from "../../../model/backup/stored-backup.ts";
 import { getMissingBackupAdvice, getTargetKind } from "../../../model/backup/target.ts";
 import { findOutsideData } from "../../io/outside-data.ts";
-import { isMounted } from "../../io/volumes/mount-point.ts";
+import { findUnmountedParent } from "../../io/volumes/mount-point.ts";
 import type { JobContext } from "./context.ts";
 import type { Repository, StoredSnapshot } from "./restic/repository.ts";
 import { containsPath, createDirectoryId } from "./target-directory.ts";
@@ -81,23 +80,6 @@ async function requireNewRepository(
   throw new Error(
     `target ${target} has received backups before, but they are missing from ${targetUrl}: ${check}; if the location is correct, an admin can start a new repository there with ${command}`,
   );
-}
-
-/**
- * Returns the mount point in fstab that should contain the directory, if nothing is mounted there. This also protects
- * a share that no node has ever mounted, about which the cluster state has no information.
- */
-export async function findUnmountedParent(directory: string, fstab = "/etc/fstab"): Promise<string | undefined> {
-  const path = await realpath(directory);
-  const lines = (await readFile(fstab, "utf8").catch(() => "")).split("\n"); // A host does not need this file.
-  for (const line of lines) {
-    const [device = "#", listedPoint = ""] = line.trim().split(/\s+/);
-    const point = listedPoint.replace(/\/+$/, "");
-    if (device.startsWith("#") || !point.startsWith("/")) continue;
-    const containsTarget = [directory, path].some((candidate) => `${candidate}/`.startsWith(`${point}/`));
-    if (containsTarget && !(await isMounted(point))) return point;
-  }
-  return undefined;
 }
 
 function formatTime({ time }: LastBackup): string {

@@ -53,7 +53,7 @@ export class ContainerActions {
   readonly images: ImageManager;
   readonly networks: NetworkManager;
   readonly taskFiles: TaskFiles;
-  readonly #volumes: VolumeManager;
+  readonly volumes: VolumeManager;
   /**
    * The tasks whose containers are known to be connected to the gateway network. This set is not persisted, so the
    * engine is queried again after a restart.
@@ -66,7 +66,7 @@ export class ContainerActions {
     this.images = new ImageManager(options.engine, options.clock, options.createImageSources);
     this.networks = new NetworkManager(options.engine);
     this.taskFiles = new TaskFiles(options.directories);
-    this.#volumes = new VolumeManager(options.engine, options.log);
+    this.volumes = new VolumeManager(options.engine, options.log);
   }
 
   /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
@@ -106,10 +106,10 @@ export class ContainerActions {
     );
     if (mountBeingRestored !== undefined)
       throw new EngineError("away", `volume ${mountBeingRestored.Source} is being restored`);
-    await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
+    await this.volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
-      const container = await this.#volumes.createWithExistingData({ plan, task, hostname }, (labeledPlan) =>
+      const container = await this.volumes.createWithExistingData({ plan, task, hostname }, (labeledPlan) =>
         this.#createOrFindContainer(labeledPlan, task, waitSignal),
       );
       const { id } = container;

@@ -265,6 +265,7 @@ export class Executor {
       case "create":
         return record.markCreated(await actions.create(record.item(), signal));
       case "start":
+        await actions.volumes.requireDisks(record.item());
         await record.expectEvent("start", engine.start(record.requireContainer(), signal));
         return await record.refresh();
       case "signal":

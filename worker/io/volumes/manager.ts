@@ -11,6 +11,7 @@ import { label } from "../../naming.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
 import { isMounted } from "./mount-point.ts";
+import { requireMountedDisk } from "./own-disk.ts";
 
 /** The task whose volumes are checked, and the plan for its container. */
 interface VolumeCheckRequest {
@@ -72,6 +73,15 @@ export class VolumeManager {
       }
       await this.#remove(name, found);
       this.#log("info", "recreating volume with different options", { volume: name, reason: mismatchMessage });
+    }
+    await this.requireDisks(task);
+  }
+
+  /** Call this again before the container starts, because the host may have rebooted since the container was created. */
+  async requireDisks({ expectedVolumes = [] }: TaskItem): Promise<void> {
+    for (const { name } of expectedVolumes) {
+      const volume = await this.#engine.volume(name);
+      if (volume !== undefined) await requireMountedDisk(name, volume);
     }
   }
 

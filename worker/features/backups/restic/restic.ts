@@ -202,5 +202,7 @@ async function checkDirectory(path: string): Promise<void> {
     throw new Error(`failed to open the target directory: ${getErrorMessage(error)}`);
   });
   if (found?.isDirectory() !== true)
-    throw new Error(`the target directory ${path} does not exist on this node: create or mount it`);
+    throw new Error(
+      `the target directory ${path} does not exist on this node: mount it, or create it if the target is new`,
+    );
 }
