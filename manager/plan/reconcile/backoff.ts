@@ -1,5 +1,5 @@
 import { backoffDelay } from "../../../base/backoff.ts";
-import { nanosPerMs } from "../../../base/clock.ts";
+import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import { type BackOff, parseBackOff } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -25,12 +25,20 @@ export function getNextRestart(ended: Task, service: Service | undefined): NextR
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };
   const backOff = service === undefined ? parseBackOff({}) : getServiceSettings(service.spec).backOff;
-  const resetsAttempts = wasStable(ended, backOff) || ended.specVersion !== service?.specVersion;
+  const resetsAttempts =
+    wasStable(ended, backOff, ended.status.timestamp) || ended.specVersion !== service?.specVersion;
   const attempt = (resetsAttempts ? 0 : (ended.restart?.attempt ?? 0)) + 1;
   const restart = { attempt, error: (error ?? message).slice(0, maxErrorLength) };
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
   const hasAttemptWindow = MaxAttempts > 0 && Window > 0;
   return { delayMs: backOff.isOn && !hasAttemptWindow ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
+}
+
+/** A task that leaves its node has not failed. Its replacement keeps the failure count, unless the task ran stably. */
+export function getRestartAfterMove(moved: Task, service: Service, now: Instant): NextRestart {
+  const { restart } = moved;
+  const keepsCount = restart !== undefined && !wasStable(moved, getServiceSettings(service.spec).backOff, now);
+  return { delayMs: 0, ...(keepsCount && { restart }) };
 }
 
 const maxErrorLength = 256;
@@ -46,11 +54,11 @@ function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff)
  */
 const maxDoublings = 64;
 
-function wasStable({ status, spec }: Task, { stableAfterMs }: BackOff): boolean {
+function wasStable({ status, spec }: Task, { stableAfterMs }: BackOff, endedAt: Instant): boolean {
   if (status.runningAt === undefined) return false;
   const window = (spec.RestartPolicy?.Window ?? 0) / nanosPerMs;
   const stableThresholdMs = stableAfterMs ?? (window > 0 ? window : times.stableAfterMs);
-  return status.timestamp - status.runningAt >= stableThresholdMs;
+  return endedAt - status.runningAt >= stableThresholdMs;
 }
 
 /** The policy's delay in milliseconds. */

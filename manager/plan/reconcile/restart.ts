@@ -6,7 +6,7 @@ import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/t
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
-import { getNextRestart } from "./backoff.ts";
+import { getNextRestart, getRestartAfterMove } from "./backoff.ts";
 import {
   findSurplusTasks,
   getPossibleWriters,
@@ -196,8 +196,8 @@ export function buildReplacement(
   { service, view, now }: ReconcileContext,
 ): StartAction {
   const neverStarted = lost.desiredState === "ready";
-  const moved = { delayMs: 0, ...(lost.restart === undefined ? {} : { restart: lost.restart }) };
-  const { delayMs, restart } = loss === "ended" ? getNextRestart(lost, service) : moved;
+  const { delayMs, restart } =
+    loss === "ended" ? getNextRestart(lost, service) : getRestartAfterMove(lost, service, now);
   const due = now + delayMs;
   const startAfter = neverStarted ? Math.max(due, getStartAfter(lost) ?? 0) : due;
   const mayBeRunning =
