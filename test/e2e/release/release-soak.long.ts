@@ -35,7 +35,8 @@ beforeAll(async () => {
   await cluster.boot();
   await cluster.loadImages(/^busybox/);
   await cluster.sh("client", `skein machine init --encrypt ${cluster.hosts.map((host) => `root@${host}`).join(" ")}`);
-  await cluster.sh("m1", "skein swarm update --autolock=true");
+  // With the default interval, the Raft log would grow for two hours before its first compaction.
+  await cluster.sh("m1", "skein swarm update --autolock=true --snapshot-interval 500");
   unlockKey = await cluster.sh("m1", "skein swarm unlock-key --quiet");
   await cluster.startAcme(certificateSeconds);
   const server = `require("http").createServer((i, o) => i.on("end", () => o.end()).pipe(process.stdout)).listen(9000, () => console.log("listening"))`;

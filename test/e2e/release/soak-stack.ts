@@ -65,6 +65,9 @@ export async function deployVersion(cluster: ReleaseCluster, version: number): P
       "x-skein": { schedule: "* * * * *" },
     },
   };
+  // Faults are so frequent that no task would run for the default ten minutes, which reset the restart backoff.
+  for (const service of Object.values(services))
+    Object.assign(service["x-skein"], { restart: { "stable-after": "30s" } });
   const secrets = { version: { file: cluster.writeShared("version", `${version}`) } };
   const file = cluster.writeShared("shop.json", JSON.stringify({ services, secrets, volumes: { data: {} } }));
   await cluster.sh("m1", `skein stack deploy -c ${file} shop`);
