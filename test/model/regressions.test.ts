@@ -185,3 +185,15 @@ test("recommends an old copy once its node is back, while the replica's node is 
   ];
   expect(await replay(history)).toMatch(/cannot start: .*"skein volume use shop_data --node w1"/);
 });
+
+test("keeps a waiting task's advice current when the only node that matches its constraints fails", async () => {
+  const history = [
+    "admin create shop_db volume=shop_data:/data",
+    "work",
+    "join w1",
+    "admin deploy shop_db volume=shop_data:/data constraint=node.hostname==w1",
+    "work",
+    "kill w1",
+  ];
+  expect(await replay(history)).toBeUndefined();
+});

@@ -224,16 +224,16 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
     return `bring ${hostname} back online; ${formatLostDataHint(view, { names, hostname, serviceName, labels, slotFlag })}`;
   }
   if (node.status.state !== "ready") return `the task starts when ${hostname} is ready`;
-  const constraints = getConstraints(task.spec);
-  // A move needs a target that satisfies the constraints.
-  if (![...view.nodes()].some((each) => each.status.state !== "down" && satisfiesConstraints(constraints, each)))
-    return `the service's placement constraints match no available node: change the constraints to include ${hostname}`;
-  const fix =
+  // The advice must not depend on other nodes, because their failure does not make the planner revisit this task.
+  const isExcluded = !satisfiesConstraints(getConstraints(task.spec), node);
+  const otherFix =
     node.spec.Availability === "active"
       ? `make ${hostname} eligible for the task`
       : `run "skein node update --availability active ${hostname}"`;
+  const fix = isExcluded ? `change the constraints to include ${hostname}` : otherFix;
   if (task.jobIteration !== undefined || task.release !== undefined) return fix;
-  return `${fix}, or move the data with "skein service move ${serviceName} --slot ${slot} --to NODE"`;
+  const target = isExcluded ? " to a node that matches them" : "";
+  return `${fix}, or move the data${target} with "skein service move ${serviceName} --slot ${slot} --to NODE"`;
 }
 
 /**
