@@ -67,7 +67,7 @@ function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial =
   const isNeeded = copy.content === "data" && mayHoldLocalData(copy) && isUsedByService(draft, copy);
   if (!isNeeded) draft.drop("volume", copy.id);
   else if (copy.isDeleted !== true)
-    draft.put("volume", { ...omit(clearAbandonmentFields(copy), ["mark"]), isDeleted: true });
+    draft.put("volume", { ...omit(clearAbandonmentFields(copy), ["mark", "isUnmounted"]), isDeleted: true });
 }
 
 function belongsToOtherStore(copy: Volume, storeId: string): boolean {
@@ -82,12 +82,15 @@ function mergeReportedVolume(
 ): Volume {
   const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
   if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
-  const after = { ...omit(before, ["stack", "mark", "isDeleted"]), ...volume, ...locationFields };
+  const after = { ...omit(before, ["stack", "mark", "isDeleted", "isUnmounted"]), ...volume, ...locationFields };
+  if (volume.isUnmounted === true) return { ...after, content: before.content };
   if (volume.content === "data" && isRefilledByUser(draft, before)) return { ...after, isUnconfirmed: true };
   // An empty volume does not take the place of data that was deleted or is in the node's previous volume store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
   if (!isEmpty || !mayHoldLocalData(before)) return after;
   if (belongsToOtherStore(before, storeId)) return before;
+  if (before.isUnmounted === true && before.content === "data" && isUsedByService(draft, before))
+    return { ...omit(before, ["isUnmounted"]), isDeleted: true };
   // The volume was not lost if a task runs on it. The report that lacked the volume was sent before a move or a restore
   // created the volume, or while the worker recreated the volume with other options.
   const isLost =

@@ -54,7 +54,10 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
     const stored = draft.volume(volumeId(to, name));
     const copy = recordReplacement(
       draft,
-      { ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted"])), ...createCopy(draft, node, name, now) },
+      {
+        ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted", "isUnmounted"])),
+        ...createCopy(draft, node, name, now),
+      },
       replacedCopies.filter((replaced) => replaced.name === name),
       decidedAt,
     );

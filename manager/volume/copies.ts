@@ -87,12 +87,13 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
 
 /**
  * Returns the availability of a volume copy. `removed`: its node is no longer in the swarm. `missing`: the volume was
- * deleted, or its node now has a different volume store, for example after a disk replacement. `unreachable`: its node is not ready.
+ * deleted, its own disk is not mounted, or its node now has a different volume store, for example after a disk
+ * replacement. `unreachable`: its node is not ready.
  */
 export function getAvailability(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
   if (node === undefined) return "removed";
-  if (copy.isDeleted === true) return "missing";
+  if (copy.isDeleted === true || copy.isUnmounted === true) return "missing";
   const storeId = view.volumeReport(node.id)?.storeId;
   if (copy.storeId !== undefined && storeId !== undefined && copy.storeId !== storeId) return "missing";
   return node.status.state === "ready" ? "available" : "unreachable";

@@ -64,6 +64,17 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   return `if the data is permanently lost, ${fixes.join(", or ")}`;
 }
 
+/** Returns a clause that says what happened to the copy, followed by the fix that brings the copy back. */
+export function describeDetachedCopy(view: View, copy: Volume): string {
+  const hostname = copy.hostname || copy.nodeId;
+  if (copy.isDeleted === true)
+    return `was deleted on ${hostname}; stop the service, create the volume there and restore its files`;
+  if (getAvailability(view, copy) === "removed")
+    return `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`;
+  if (copy.isUnmounted === true) return `is on a disk that is not mounted on ${hostname}; mount that disk`;
+  return `was on ${hostname}, but that node now has a different host or Docker data directory; stop the service and restore the volume`;
+}
+
 /** Includes the time, because the task may have run on the source again since the move failed. */
 export function describeMovedCopy({ hostname, copiedAt = 0 }: Volume): string {
   return `the complete copy from ${new Date(copiedAt).toISOString()} that a failed move left on ${hostname}`;

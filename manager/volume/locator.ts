@@ -24,6 +24,7 @@ import {
   isReportAwaited,
 } from "./copies.ts";
 import {
+  describeDetachedCopy,
   explainOutdatedCopies,
   explainUnconfirmedCopies,
   formatLostDataHint,
@@ -278,12 +279,7 @@ export class VolumeLocator {
     }
     const names = [...new Set(detachedCopies.map(({ name }) => name))];
     const hostname = copy.hostname || copy.nodeId;
-    const cause =
-      copy.isDeleted === true
-        ? `was deleted on ${hostname}; stop the service, create the volume there and restore its files`
-        : getAvailability(this.#view, copy) === "removed"
-          ? `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`
-          : `was on ${hostname}, but that node now has a different host or Docker data directory; stop the service and restore the volume`;
+    const cause = describeDetachedCopy(this.#view, copy);
     const { Name: serviceName, Labels: labels } = this.#service.spec;
     // With several replicas, the other copies belong to the other replicas.
     const otherCopyHint = this.#slotCount <= 1 ? formatOtherCopyHint(this.#view, detachedCopies) : undefined;

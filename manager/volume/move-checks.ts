@@ -137,6 +137,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
       return `${subject} is no longer reserved for this move`;
     }
     if (copy === undefined) continue;
+    if (copy.isUnmounted === true) return `the disk of ${subject} is not mounted`;
     if (copy.reservedBy !== undefined)
       return `${subject} is reserved by another move, or is being cleaned up: retry later`;
     if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;

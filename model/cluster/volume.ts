@@ -113,6 +113,8 @@ export interface ReportedVolume {
   /** The volume's stack label. */
   readonly stack?: string;
   readonly mark?: VolumeMark;
+  /** True if the volume is on a disk of its own, and that disk is not mounted. */
+  readonly isUnmounted?: boolean;
 }
 
 /**

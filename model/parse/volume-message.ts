@@ -32,7 +32,7 @@ const mark = objectSchema<Omit<VolumeMark, "isUnverified">>(
 );
 
 const volume = objectSchema<ReportedVolume>(
-  { name, content: choice("data", "mounted", "empty", "remote"), stack: name, mark },
+  { name, content: choice("data", "mounted", "empty", "remote"), stack: name, mark, isUnmounted: flag },
   { defaults: { name: "", content: "data" } },
 );
 

@@ -379,7 +379,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
     return `the shared volume ${shared.name} was already recovered on ${shared.hostname}: use that node`;
   const conflictingVolume = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
-    if (copy?.reservedBy !== undefined) return true;
+    if (copy?.reservedBy !== undefined || copy?.isUnmounted === true) return true;
     if (recoveredCopies.some(({ id }) => id === copy?.id)) return false;
     return copy?.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available";
   });
@@ -387,6 +387,8 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   const { name } = conflictingVolume;
   const copy = assertPresent(view.volume(volumeId(node.id, name)), "the conflicting copy");
   if (copy.reservedBy !== undefined) return `volume ${name} is being moved to it`;
+  if (copy.isUnmounted === true)
+    return `the disk of volume ${name} is not mounted there: mount a new disk, or remove the volume`;
   // Abandoning a copy that is in use would make its replicas run on the restored data instead of their own data.
   const isScaledDown = ({ service, slot }: Replica): boolean =>
     service.spec.Mode.Replicated?.Replicas !== 0 && !listSlots(view, service).includes(slot);

@@ -1,15 +1,11 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { DockerVolumeStore } from "./volume-store.ts";
 
-test("does not report a volume that the engine has recreated for a task, unless the volume has files", async () => {
-  const Labels = { "skein.recreated-for": "t1" };
-  const Volumes = [
-    { Name: "new", Driver: "local", Mountpoint: "/absent" },
-    { Name: "recreated", Driver: "local", Mountpoint: "/absent", Labels },
-    { Name: "filled", Driver: "local", Mountpoint: import.meta.dirname, Labels },
-  ];
+async function readReport(Volumes) {
   const http = {
     call: async ({ path }: { readonly path: string }) => (path === "/volumes" ? { Volumes } : []),
     open: async () => new PassThrough(),
@@ -18,8 +14,34 @@ test("does not report a volume that the engine has recreated for a task, unless 
   const iterator = reports[Symbol.asyncIterator]();
   const { value } = await iterator.next();
   await iterator.return?.();
-  expect(value).toEqual([
+  return value;
+}
+
+test("does not report a volume that the engine has recreated for a task, unless the volume has files", async () => {
+  const Labels = { "skein.recreated-for": "t1" };
+  const Volumes = [
+    { Name: "new", Driver: "local", Mountpoint: "/absent" },
+    { Name: "recreated", Driver: "local", Mountpoint: "/absent", Labels },
+    { Name: "filled", Driver: "local", Mountpoint: import.meta.dirname, Labels },
+  ];
+  expect(await readReport(Volumes)).toEqual([
     { name: "new", content: "empty" },
     { name: "filled", content: "data" },
+  ]);
+});
+
+test("distinguishes an unmounted disk and a blank disk from an empty volume", async ({ onTestFinished }) => {
+  const root = mkdtempSync(`${tmpdir()}/skein-volumes-`);
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const path of ["unmounted/_data", "blank/_data/lost+found"]) mkdirSync(`${root}/${path}`, { recursive: true });
+  writeFileSync(`${root}/unmounted/skein-disk`, `${root}/unmounted/_data`);
+  const volumes = ["unmounted", "blank"].map((Name) => ({
+    Name,
+    Driver: "local",
+    Mountpoint: `${root}/${Name}/_data`,
+  }));
+  expect(await readReport(volumes)).toEqual([
+    { name: "unmounted", content: "data", isUnmounted: true },
+    { name: "blank", content: "mounted" },
   ]);
 });

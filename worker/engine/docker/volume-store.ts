@@ -10,6 +10,8 @@ import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
+import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
+import { findUnmountedDisk } from "../volumes/own-disk.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
 
@@ -79,8 +81,7 @@ export class DockerVolumeStore implements VolumeStore {
           for (const volume of listedVolumes)
             if (!marks.has(volume.Name)) marks.set(volume.Name, await readMark(volume));
         }
-        for (const volume of emptyVolumes)
-          if (!(await isEmpty(getVolumeDirectory(volume)))) emptyVolumes.delete(volume);
+        const diskStates = await checkEmptyVolumes(emptyVolumes);
         if (emptyVolumes.size > 0) mountedVolumeNames ??= await this.#listMountedVolumes();
         // The worker is about to remove such a volume. If it were reported, the leader would forget the deleted data.
         const isRecreated = (volume: ListedVolume): boolean =>
@@ -92,6 +93,7 @@ export class DockerVolumeStore implements VolumeStore {
             const mark = marks.get(volume.Name);
             return {
               ...convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data"),
+              ...diskStates.get(volume),
               ...(mark && { mark }),
             };
           });
@@ -144,7 +146,7 @@ export class DockerVolumeStore implements VolumeStore {
     const namedVolumes = (Volumes ?? []).filter(
       ({ Name, Labels }) => !isAnonymousVolumeName(Name) && Labels?.[stagingLabel] === undefined,
     );
-    this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
+    this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getDataDirectory(toLocation(volume))]));
     return namedVolumes;
   }
 
@@ -152,6 +154,24 @@ export class DockerVolumeStore implements VolumeStore {
     const runningContainers = (await this.#http.call({ path: "/containers/json" })) as readonly RunningContainer[];
     return new Set(runningContainers.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name }) => Name)));
   }
+}
+
+/** Removes the volumes with files from the set. Returns the fields to report for unmounted and blank disks. */
+async function checkEmptyVolumes(
+  volumes: Set<ListedVolume>,
+): Promise<ReadonlyMap<ListedVolume, Partial<ReportedVolume>>> {
+  const states = new Map<ListedVolume, Partial<ReportedVolume>>();
+  for (const volume of volumes) {
+    const location = toLocation(volume);
+    const isUnmounted = (await findUnmountedDisk(location)) !== undefined;
+    const content = await inspectContent(location);
+    // An older leader ignores the flag, and then keeps the task on this node because of the content.
+    if (isUnmounted) states.set(volume, { content: "data", isUnmounted });
+    // A blank disk attracts a first task, but does not take the place of lost data.
+    else if (content === "blank disk") states.set(volume, { content: "mounted" });
+    else if (content === "data") volumes.delete(volume);
+  }
+  return states;
 }
 
 /** Collects the engine's events between two checks. */
@@ -238,19 +258,8 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
   return { name: Name, content: isLocal ? content : "remote", ...(stack !== undefined && { stack }) };
 }
 
-/**
- * Returns the host directory that contains the volume's files. Returns undefined if the files are not on this host, or
- * are visible only while a container mounts the volume.
- */
-export function getVolumeDirectory({
-  Driver,
-  Options,
-  Mountpoint,
-}: Pick<VolumeResponse, "Driver" | "Options" | "Mountpoint">): string | undefined {
-  const { device = "", o = "" } = Options ?? {};
-  if (!isLocalVolume(Driver, Options ?? {})) return undefined;
-  if (device === "") return Mountpoint;
-  return o.split(",").some((option) => option === "bind" || option === "rbind") ? device : undefined;
+function toLocation({ Driver, Options, Mountpoint }: ListedVolume): VolumeLocation {
+  return { driver: Driver, options: Options ?? {}, directory: Mountpoint };
 }
 
 /** The mark is stored next to `_data`, in the directory that the engine deletes when the volume is removed. */
@@ -269,17 +278,6 @@ async function readMark(volume: ListedVolume): Promise<VolumeMark | undefined> {
     return isVolumeMark(mark) ? mark : undefined;
   } catch {
     return undefined;
-  }
-}
-
-/** Returns true if the directory is empty or missing. An unreadable directory is assumed to contain data. */
-export async function isEmpty(directory: string | undefined): Promise<boolean> {
-  if (directory === undefined) return false;
-  try {
-    for await (const _ of await opendir(directory, { bufferSize: 1 })) return false;
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ENOENT";
   }
 }
 

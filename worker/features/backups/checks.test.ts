@@ -4,7 +4,7 @@ import type { FilesReply } from "../../../model/backup/directory.ts";
 import type { RepositoryExpectation, RestoreJob, VolumesJob } from "../../../model/backup/job.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import { parseFilesReply } from "../../../model/parse/backup/directory.ts";
-import { findUnmountedParent } from "../../io/volumes/mount-point.ts";
+import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";
 import { inspectDirectory } from "./target-directory.ts";
 import { createFastRepository } from "./test/fast-repository.ts";
 import { BackupNode } from "./test/node.ts";

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
-import { requireMountedDisk } from "./own-disk.ts";
+import { requireMountedDisk } from "../../engine/volumes/own-disk.ts";
 
 /*
  * Validates volume directories, and restricts commands to them. External programs such as rsync and restic must access

@@ -7,11 +7,11 @@ import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
+import { isMounted } from "../../engine/volumes/mount-point.ts";
+import { requireMountedDisk } from "../../engine/volumes/own-disk.ts";
 import { label } from "../../naming.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
-import { isMounted } from "./mount-point.ts";
-import { requireMountedDisk } from "./own-disk.ts";
 
 /** The task whose volumes are checked, and the plan for its container. */
 interface VolumeCheckRequest {
@@ -74,12 +74,13 @@ export class VolumeManager {
       await this.#remove(name, found);
       this.#log("info", "recreating volume with different options", { volume: name, reason: mismatchMessage });
     }
-    await this.requireDisks(task);
+    await this.requireDisks({ ...task, spec: plan.spec });
   }
 
   /** Call this again before the container starts, because the host may have rebooted since the container was created. */
-  async requireDisks({ expectedVolumes = [] }: TaskItem): Promise<void> {
-    for (const { name } of expectedVolumes) {
+  async requireDisks({ spec, expectedVolumes = [] }: TaskItem): Promise<void> {
+    const fixedNames = getNodeVolumeSources(spec).filter((source) => !source.includes("{{"));
+    for (const name of new Set([...fixedNames, ...expectedVolumes.map((volume) => volume.name)])) {
       const volume = await this.#engine.volume(name);
       if (volume !== undefined) await requireMountedDisk(name, volume);
     }

@@ -2,15 +2,17 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { findUnmountedDisk } from "../../engine/volumes/own-disk.ts";
 import { requireLocalVolume } from "./local-directory.ts";
 import { VolumeManager } from "./manager.ts";
-import { requireMountedDisk } from "./own-disk.ts";
 
 let root: string;
 let options: Record<string, string>;
 const engine = { volume: async () => ({ driver: "local", options, directory: `${root}/data/_data`, users: [] }) };
 const checkTask = () =>
-  new VolumeManager(engine, () => undefined).requireDisks({ expectedVolumes: [{ name: "data" }] });
+  new VolumeManager(engine, () => undefined).requireDisks({
+    spec: { ContainerSpec: { Mounts: [{ Type: "volume", Source: "data" }] } },
+  });
 
 beforeEach(() => {
   root = mkdtempSync(`${tmpdir()}/skein-disk-`);
@@ -28,7 +30,7 @@ describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mount
   test("is rejected for tasks and transfers, until the disk is mounted or its record is deleted", async () => {
     writeFileSync(`${root}/data/_data/rows`, "outdated");
     await checkWithDisk("data/_data");
-    await expect(checkTask()).rejects.toThrow(`delete ${root}/data/skein-disk`);
+    await expect(checkTask()).rejects.toThrow("is not mounted");
     await expect(requireLocalVolume(engine, "data")).rejects.toThrow("is not mounted");
     await expect(checkWithDisk("data/_data")).resolves.toBeUndefined();
     rmSync(`${root}/data/skein-disk`);
@@ -44,8 +46,8 @@ describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mount
 
 test("expects a mount from fstab only for an empty volume", async () => {
   writeFileSync(`${root}/fstab`, `/dev/sdb ${root}/data/_data ext4 nofail 0 0\n`);
-  const check = async () => requireMountedDisk("data", await engine.volume(), `${root}/fstab`);
-  await expect(check()).rejects.toThrow("/etc/fstab");
+  const check = async () => findUnmountedDisk(await engine.volume(), `${root}/fstab`);
+  await expect(check()).resolves.toBe(`${root}/data/_data`);
   writeFileSync(`${root}/data/_data/rows`, "");
   await expect(check()).resolves.toBeUndefined();
 });

@@ -202,7 +202,7 @@ test("advises changing the constraints when they match only the lost node", () =
   simulation.settle().run({ kind: "backUpService", id: getWebId(simulation) });
   simulation.settle().setStatus("w1", "down");
   recoverWeb(simulation.wait(60_000));
-  expect(listErrors(simulation)).toEqual([expect.stringMatching(/change the constraints to include w2$/)]);
+  expect(listErrors(simulation)).toEqual([expect.stringMatching(/; change the constraints to include w2/)]);
 });
 
 test.each(["data", "data{{.Task.Slot}}"])("restores every replica at zero replicas in a new cluster (%s)", (name) => {
@@ -236,4 +236,22 @@ test("advises a restore in place when only one of a replica's volumes was delete
   expect(listErrors(simulation)).toEqual([expect.stringContaining('"skein backup restore db"')]);
   const id = simulation.restore("restoreService", "w1");
   expect(simulation.wait(60_000).getRun(id).state).toBe("complete");
+});
+
+test.each([
+  ["the disk is mounted again", "data", undefined],
+  ["a blank disk is mounted", "mounted", expect.stringContaining("was deleted on w1")],
+])("offers a recovery while a volume's disk is not mounted, and decides again when %s", (_, content, error) => {
+  const simulation = deploy("constraint=node.id==w1");
+  const report = (fields) => {
+    const inventory = { storeId: "w1", volumes: [{ name: "data", ...fields }] };
+    simulation.run({ kind: "reportVolumes", nodeId: asId("w1"), inventory });
+  };
+  setStopped(simulation, true);
+  report({ content: "data", isUnmounted: true });
+  simulation.run({ kind: "stopService", id: simulation.service.id, stopped: false });
+  expect(listErrors(simulation)).toEqual([expect.stringMatching(/not mounted on w1.*service recover db/)]);
+  expect(() => simulation.restore("recoverService", "w1")).toThrow("mount a new disk");
+  report({ content });
+  expect(listErrors(simulation)).toEqual([error]);
 });

@@ -5,10 +5,10 @@ import { precondition } from "../../../../base/error.ts";
 import { syncDirectory } from "../../../../base/io/durable-directory.ts";
 import { type ExistingVolumes, getKeptVolumeName, movedByLabel } from "../../../../model/volume/move-protocol.ts";
 import type { Engine, VolumeUser } from "../../../engine/engine.ts";
+import { isMounted } from "../../../engine/volumes/mount-point.ts";
 import { label } from "../../../naming.ts";
 import { listVolumeFiles } from "../file-list.ts";
 import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
-import { isMounted } from "../mount-point.ts";
 
 /* Puts received files into the volume that a task will mount. */
 
