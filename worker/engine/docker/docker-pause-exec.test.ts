@@ -44,9 +44,9 @@ async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
       for (const byte of chunk) if (sent++ < outputLimit) stream.write(Buffer.from([1, 0, 0, 0, 0, 0, 0, 1, byte]));
       if (sent > outputLimit) child.stdin.end();
     });
-    child.stderr.on("data", (chunk: Buffer) =>
-      stream.write(Buffer.from([2, 0, 0, 0, 0, 0, 0, chunk.length, ...chunk])),
-    );
+    child.stderr.on("data", (chunk: Buffer) => {
+      for (const byte of chunk) stream.write(Buffer.from([2, 0, 0, 0, 0, 0, 0, 1, byte]));
+    });
     child.on("close", (code) => {
       state.exitCode = code;
       stream.end();

@@ -92,13 +92,19 @@ async function readOutput(
   });
   let messages = Buffer.alloc(0);
   let errorLine: string | undefined;
+  /** A command such as pg_dump writes one line of standard error in several parts. */
+  let partialLine = "";
   /** The last bytes of the output. They are not passed on yet, because they may be part of the end marker. */
   let tail = Buffer.alloc(0);
   try {
     for await (const chunk of socket) {
       for (const { stream, payload } of frames.push(chunk as Buffer)) {
-        if (stream !== "stdout")
-          errorLine ??= errorLinePattern.exec(Buffer.from(payload).toString())?.[0].slice(0, 300);
+        if (stream !== "stdout" && errorLine === undefined) {
+          const text = partialLine + Buffer.from(payload).toString();
+          const end = text.lastIndexOf("\n") + 1;
+          errorLine = findErrorLine(text.slice(0, end));
+          partialLine = text.slice(end, end + maxMessageBytes);
+        }
         if (stream !== "stdout" || onOutput === undefined) {
           messages = Buffer.concat([messages, payload]).subarray(-maxMessageBytes);
           continue;
@@ -115,7 +121,12 @@ async function readOutput(
     const { code } = error as NodeJS.ErrnoException;
     if (onOutput !== undefined || (code !== "EPIPE" && code !== "ECONNRESET")) throw error;
   }
+  errorLine ??= findErrorLine(partialLine);
   return { messages: messages.toString().trim(), errorLine, isComplete: tail.equals(endMarker) };
+}
+
+function findErrorLine(text: string): string | undefined {
+  return errorLinePattern.exec(text)?.[0].slice(0, 300);
 }
 
 function startExec(socketPath: string, path: string, signal: AbortSignal): Promise<Socket> {
