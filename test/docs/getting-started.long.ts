@@ -45,7 +45,7 @@ function normalize(output: string): string {
     .replace(/^warning: .*external DNS names.*\n/gm, "") // Remove the warning about external DNS names, which appears because the lab has no nameserver.
     .replace(/build [\da-f]{8}/g, "build ID")
     .replace(/\b([a-z0-9]{25}|[a-z0-9]{12}(?= +hello_web\.))\b/g, "ID")
-    .replace(/(\d+|Less than a|About a) (second|minute)s? ago/g, "TIME")
+    .replace(/(\d+|Less than a|About a) (second|minute)s? ago/gi, "TIME")
     .replace(/\d+\.\d+\.\d+\S* +(?=\d+\.\d+\.\d+$)/gm, "ENGINE ")
     .replace(/(busybox:latest +|version \d on )m\d/g, "$1NODE")
     .replace(/ +/g, " ")
