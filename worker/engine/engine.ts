@@ -262,6 +262,8 @@ export interface VolumeStore {
   watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]>;
   /** Returns the size of the volume's files, or undefined if they are not stored locally or the signal aborts first. */
   measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
+  /** Makes `watch` inspect the volume again, after a change for which the engine sends no event. */
+  recheck?(name: string): void;
   /** Returns undefined if the volume does not exist. */
   find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined>;
   /** Stores the mark durably. The mark is deleted with the volume, and is not visible to containers. */

@@ -11,7 +11,8 @@ import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
-import { findUnmountedDisk } from "../volumes/own-disk.ts";
+import { listMountPoints } from "../volumes/mount-point.ts";
+import { inspectDisk, recordDisk } from "../volumes/own-disk.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
 
@@ -59,7 +60,7 @@ export class DockerVolumeStore implements VolumeStore {
     const changes = new VolumeEvents(stream);
     let listedVolumes: readonly ListedVolume[] = [];
     let listedAt = Number.NEGATIVE_INFINITY;
-    let emptyVolumes = new Set<ListedVolume>();
+    let polledVolumes = new Set<ListedVolume>();
     let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
     const marks = new Map<string, VolumeMark | undefined>();
     this.#watchers.add(changes);
@@ -70,10 +71,10 @@ export class DockerVolumeStore implements VolumeStore {
         if (changed.containers || isDue) mountedVolumeNames = undefined;
         if (changed.volumes.size > 0 || isDue) {
           const volumesWithFiles = new Set(
-            listedVolumes.filter((volume) => !emptyVolumes.has(volume)).map(({ Name }) => Name),
+            listedVolumes.filter((volume) => !polledVolumes.has(volume)).map(({ Name }) => Name),
           );
           listedVolumes = await this.#list();
-          emptyVolumes = new Set(
+          polledVolumes = new Set(
             listedVolumes.filter(({ Name }) => isDue || !volumesWithFiles.has(Name) || changed.volumes.has(Name)),
           );
           if (isDue) listedAt = performance.now();
@@ -81,25 +82,22 @@ export class DockerVolumeStore implements VolumeStore {
           for (const volume of listedVolumes)
             if (!marks.has(volume.Name)) marks.set(volume.Name, await readMark(volume));
         }
-        const diskStates = await checkEmptyVolumes(emptyVolumes);
-        if (emptyVolumes.size > 0) mountedVolumeNames ??= await this.#listMountedVolumes();
-        // The worker is about to remove such a volume. If it were reported, the leader would forget the deleted data.
-        const isRecreated = (volume: ListedVolume): boolean =>
-          emptyVolumes.has(volume) && volume.Labels?.[recreatedForLabel] !== undefined;
-        yield listedVolumes
-          .filter((volume) => !isRecreated(volume))
-          .map((volume) => {
-            const contentIfEmpty = mountedVolumeNames?.has(volume.Name) === true ? "mounted" : "empty";
-            const mark = marks.get(volume.Name);
-            return {
-              ...convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data"),
-              ...diskStates.get(volume),
-              ...(mark && { mark }),
-            };
-          });
-        const isWatchingFiles = emptyVolumes.size > 0;
+        const states = await inspectVolumes(polledVolumes);
+        if ([...states.values()].includes("empty")) mountedVolumeNames ??= await this.#listMountedVolumes();
+        yield listedVolumes.flatMap((volume) => {
+          const state = states.get(volume) ?? "data";
+          if (state === "lost") return [];
+          const isMounted = mountedVolumeNames?.has(volume.Name) === true;
+          const mark = marks.get(volume.Name);
+          return {
+            ...convertVolume(volume, state === "empty" && isMounted ? "mounted" : reportedContent[state]),
+            ...(state === "unmounted" && { isUnmounted: true }),
+            ...(mark && { mark }),
+          };
+        });
+        const isWatchingFiles = polledVolumes.size > 0;
         // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
-        const delayMs = isWatchingFiles ? Math.max(emptyCheckIntervalMs, 30 * emptyVolumes.size) : relistIntervalMs;
+        const delayMs = isWatchingFiles ? Math.max(emptyCheckIntervalMs, 30 * polledVolumes.size) : relistIntervalMs;
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
     } finally {
@@ -124,6 +122,10 @@ export class DockerVolumeStore implements VolumeStore {
     const write = this.#lastWrite.then(() => replaceFile(path, JSON.stringify(mark)));
     this.#lastWrite = write.catch(() => undefined); // The caller receives the error.
     await write;
+    this.recheck(name);
+  }
+
+  recheck(name: string): void {
     for (const watcher of this.#watchers) watcher.addVolume(name);
   }
 
@@ -156,20 +158,36 @@ export class DockerVolumeStore implements VolumeStore {
   }
 }
 
-/** Removes the volumes with files from the set. Returns the fields to report for unmounted and blank disks. */
-async function checkEmptyVolumes(
-  volumes: Set<ListedVolume>,
-): Promise<ReadonlyMap<ListedVolume, Partial<ReportedVolume>>> {
-  const states = new Map<ListedVolume, Partial<ReportedVolume>>();
+const reportedContent = {
+  data: "data",
+  empty: "empty",
+  // A blank disk attracts a first task, but does not take the place of lost data.
+  "blank disk": "mounted",
+  // An older leader ignores `isUnmounted`, and then keeps the task on this node because of the content.
+  unmounted: "data",
+} as const;
+
+/** A `lost` volume is not reported, so that the leader treats its data as deleted. */
+type VolumeState = keyof typeof reportedContent | "lost";
+
+/** Inspects the volumes, and keeps only those in the set that need polling: empty volumes, and volumes on their own disk. */
+async function inspectVolumes(volumes: Set<ListedVolume>): Promise<ReadonlyMap<ListedVolume, VolumeState>> {
+  const states = new Map<ListedVolume, VolumeState>();
+  let mountPoints: readonly string[] | undefined;
   for (const volume of volumes) {
     const location = toLocation(volume);
-    const isUnmounted = (await findUnmountedDisk(location)) !== undefined;
+    // In this order, a disk that is unmounted between the two calls cannot look like an empty volume.
     const content = await inspectContent(location);
-    // An older leader ignores the flag, and then keeps the task on this node because of the content.
-    if (isUnmounted) states.set(volume, { content: "data", isUnmounted });
-    // A blank disk attracts a first task, but does not take the place of lost data.
-    else if (content === "blank disk") states.set(volume, { content: "mounted" });
-    else if (content === "data") volumes.delete(volume);
+    const disk = await inspectDisk(location);
+    // The worker is about to remove a volume that the engine has recreated for a task.
+    const isRecreated = content === "empty" && volume.Labels?.[recreatedForLabel] !== undefined;
+    if (disk?.kind === "unmounted") states.set(volume, "unmounted");
+    else if (disk?.kind === "replaced" || isRecreated) states.set(volume, "lost");
+    else if (content !== "data") states.set(volume, content);
+    else {
+      mountPoints ??= await listMountPoints();
+      if (!(await recordDisk(location, mountPoints)) && disk === undefined) volumes.delete(volume);
+    }
   }
   return states;
 }

@@ -6,9 +6,9 @@ export async function isMounted(directory: string): Promise<boolean> {
 }
 
 /** Returns the innermost mount point that contains the directory. */
-export async function findMountPoint(directory: string): Promise<string> {
+export async function findMountPoint(directory: string, mountPoints?: readonly string[]): Promise<string> {
   const path = await resolveLinks(directory);
-  const parents = (await listMountPoints()).filter((point) => `${path}/`.startsWith(`${point}/`));
+  const parents = (mountPoints ?? (await listMountPoints())).filter((point) => `${path}/`.startsWith(`${point}/`));
   return parents.sort().at(-1) ?? "/";
 }
 
@@ -34,7 +34,7 @@ function resolveLinks(directory: string): Promise<string> {
   return realpath(directory).catch(() => directory);
 }
 
-async function listMountPoints(): Promise<readonly string[]> {
+export async function listMountPoints(): Promise<readonly string[]> {
   const lines = (await readFile("/proc/self/mountinfo", "utf8")).split("\n");
   // The fifth field is the mount point, with special characters escaped in octal; see proc(5).
   return lines.flatMap((line) => line.split(" ")[4]?.replace(/\\([0-7]{3})/g, decodeOctalEscape) ?? []);

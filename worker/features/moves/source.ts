@@ -8,6 +8,7 @@ import {
   type SourceReport,
 } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { ChannelOpener } from "../../io/session/channels.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
@@ -41,10 +42,11 @@ export class MoveSource {
     const volumes: SourceReport["volumes"][number][] = [];
     let bytes = 0;
     for (const name of operation.names) {
-      const { directory, labels } = await this.#open(name, operation.serviceId);
+      const volume = await this.#open(name, operation.serviceId);
+      const { directory, labels } = volume;
       await requireRsync(directory, signal);
       const listing = await listVolumeFiles(directory, { isLive: true, signal });
-      volumes.push({ labels, diskBytes: listing.diskBytes, isEmpty: listing.entryCount === 1 });
+      volumes.push({ labels, diskBytes: listing.diskBytes, isEmpty: (await inspectContent(volume)) !== "data" });
       bytes += listing.bytes;
     }
     this.progress = { ...this.progress, bytes };

@@ -1,4 +1,3 @@
-import { readdir } from "node:fs/promises";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
 import {
   type CaptureReport,
@@ -8,6 +7,7 @@ import {
   type StandbyOperation,
   standbyDataChannel,
 } from "../../../model/volume/standby-protocol.ts";
+import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
@@ -53,7 +53,13 @@ export class StandbySource {
     for (const name of names) {
       const { directory, labels } = await requireLocalVolume(engine, name);
       const scan = await this.#getSnapshot(name).scan(directory, signal);
-      volumes.push({ name, directory, labels, scan, isEmpty: (await readdir(directory)).length === 0 });
+      volumes.push({
+        name,
+        directory,
+        labels,
+        scan,
+        isEmpty: (await inspectContent({ driver: "local", options: {}, directory })) !== "data",
+      });
     }
     const report = {
       volumes: volumes.map(({ labels, scan, isEmpty }) => ({ labels, diskBytes: scan.listing.diskBytes, isEmpty })),

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
-import { requireMountedDisk } from "../../engine/volumes/own-disk.ts";
+import { requireDisk } from "../../engine/volumes/own-disk.ts";
 
 /*
  * Validates volume directories, and restricts commands to them. External programs such as rsync and restic must access
@@ -38,7 +38,7 @@ export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: s
   const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
   if (stats?.isDirectory() !== true)
     throw createVolumeError(`has the mount point "${directory}", which is not a volume directory`);
-  await requireMountedDisk(name, volume);
+  await requireDisk(name, volume);
   // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
   // containers cannot change that part of the path.
   return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };

@@ -8,7 +8,7 @@ import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
-import { requireMountedDisk } from "../../engine/volumes/own-disk.ts";
+import { recordDisk, requireDisk } from "../../engine/volumes/own-disk.ts";
 import { label } from "../../naming.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
@@ -82,7 +82,10 @@ export class VolumeManager {
     const fixedNames = getNodeVolumeSources(spec).filter((source) => !source.includes("{{"));
     for (const name of new Set([...fixedNames, ...expectedVolumes.map((volume) => volume.name)])) {
       const volume = await this.#engine.volume(name);
-      if (volume !== undefined) await requireMountedDisk(name, volume);
+      if (volume === undefined) continue;
+      const needsData = expectedVolumes.some((expected) => expected.name === name && expected.hasData);
+      await requireDisk(name, volume, { needsData });
+      if (await recordDisk(volume)) this.#engine.volumeStore.recheck?.(name);
     }
   }
 

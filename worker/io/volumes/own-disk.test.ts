@@ -2,28 +2,32 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { findUnmountedDisk } from "../../engine/volumes/own-disk.ts";
+import { inspectDisk } from "../../engine/volumes/own-disk.ts";
 import { requireLocalVolume } from "./local-directory.ts";
 import { VolumeManager } from "./manager.ts";
 
 let root: string;
 let options: Record<string, string>;
-const engine = { volume: async () => ({ driver: "local", options, directory: `${root}/data/_data`, users: [] }) };
-const checkTask = () =>
+const engine = {
+  volumeStore: {},
+  volume: async () => ({ driver: "local", options, directory: `${root}/data/_data`, users: [] }),
+};
+const checkTask = (hasData = false) =>
   new VolumeManager(engine, () => undefined).requireDisks({
+    expectedVolumes: hasData ? [{ name: "data", hasData }] : [],
     spec: { ContainerSpec: { Mounts: [{ Type: "volume", Source: "data" }] } },
   });
 
 beforeEach(() => {
   root = mkdtempSync(`${tmpdir()}/skein-disk-`);
   options = {};
-  for (const path of ["data/_data", "disk"]) mkdirSync(`${root}/${path}`, { recursive: true });
+  for (const path of ["data/_data", "disk", "blank/lost+found"]) mkdirSync(`${root}/${path}`, { recursive: true });
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-async function checkWithDisk(path: string): Promise<void> {
-  execFileSync("mount", ["-t", "tmpfs", "tmpfs", `${root}/${path}`]);
-  await checkTask().finally(() => execFileSync("umount", [`${root}/${path}`]));
+async function checkWithDisk(path: string, hasData = false, disk = "disk"): Promise<void> {
+  execFileSync("mount", ["--bind", `${root}/${disk}`, `${root}/${path}`]);
+  await checkTask(hasData).finally(() => execFileSync("umount", [`${root}/${path}`]));
 }
 
 describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mounted", () => {
@@ -37,6 +41,14 @@ describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mount
     await expect(checkTask()).resolves.toBeUndefined();
   });
 
+  test("is rejected if a blank disk has replaced the disk that had its data", async () => {
+    await checkWithDisk("data/_data");
+    // The application may delete its own files.
+    await expect(checkWithDisk("data/_data", true)).resolves.toBeUndefined();
+    await expect(checkWithDisk("data/_data", true, "blank")).rejects.toThrow("replaced by an empty disk");
+    await expect(checkWithDisk("data/_data", false, "blank")).resolves.toBeUndefined();
+  });
+
   test("is rejected if its driver options bind a directory of that disk", async () => {
     options = { type: "none", o: "bind", device: `${root}/disk/db` };
     await checkWithDisk("disk");
@@ -46,8 +58,8 @@ describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mount
 
 test("expects a mount from fstab only for an empty volume", async () => {
   writeFileSync(`${root}/fstab`, `/dev/sdb ${root}/data/_data ext4 nofail 0 0\n`);
-  const check = async () => findUnmountedDisk(await engine.volume(), `${root}/fstab`);
-  await expect(check()).resolves.toBe(`${root}/data/_data`);
+  const check = async () => inspectDisk(await engine.volume(), `${root}/fstab`);
+  await expect(check()).resolves.toEqual({ kind: "unmounted", mountPoint: `${root}/data/_data` });
   writeFileSync(`${root}/data/_data/rows`, "");
   await expect(check()).resolves.toBeUndefined();
 });
