@@ -105,6 +105,13 @@ describe.runIf(process.getuid?.() === 0)("restore", () => {
     expect((await node.run({ ...job, dump, trialCommand: "false" })).error).toContain("may be incomplete");
   });
 
+  test("makes no backup of a blank disk that has replaced the volume's disk", async () => {
+    mountDisk(node.path("data"), 1);
+    writeFileSync(`${node.directory}/volumes/data/skein-disk`, `${node.directory}/volumes/data/_data\n2 1`);
+    const report = await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] });
+    expect(report.error).toContain("replaced by an empty disk");
+  });
+
   test("does not replace a volume that has a file system mounted inside", async () => {
     mountDisk(node.path("data", "archive"), 1);
     const report = await node.run({ kind: "restore", volumes: [staged], precedesInstall: true });

@@ -4,8 +4,9 @@ import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { Semaphore } from "../../io/executor/semaphore.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
+import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { prepareBackup } from "./checks.ts";
-import { getMountPoint, type JobContext, type JobResult } from "./context.ts";
+import type { JobContext, JobResult } from "./context.ts";
 import { findRecentFiles, updateChangeTimes } from "./recent-files.ts";
 import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
 
@@ -35,7 +36,10 @@ interface BackupSource {
 export async function backUpVolumes(job: VolumesJob, repository: Repository, context: JobContext): Promise<JobResult> {
   const { engine } = context;
   const volumes = await Promise.all(
-    job.volumes.map(async (volume) => ({ ...volume, directory: await getMountPoint(engine, volume.name) })),
+    job.volumes.map(async (volume) => ({
+      ...volume,
+      directory: (await requireLocalVolume(engine, volume.name, { needsData: true })).directory,
+    })),
   );
   // Tag snapshots with the ID of the engine's volume store. The path alone does not identify a volume, because replicas
   // on different nodes use the same path.

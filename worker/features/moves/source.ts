@@ -103,7 +103,7 @@ export class MoveSource {
    * the ID `allowed`.
    */
   async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
-    const volume = await requireLocalVolume(this.#engine, name);
+    const volume = await requireLocalVolume(this.#engine, name, { needsData: true });
     const isAllowed = (labels: LocalVolume["labels"]): boolean =>
       allowed !== undefined && labels[label.serviceId] === allowed;
     if (volume.users.some(({ state, labels }) => state === "running" && !isAllowed(labels)))

@@ -51,14 +51,15 @@ export class StandbySource {
     }
     const volumes = [];
     for (const name of names) {
-      const { directory, labels } = await requireLocalVolume(engine, name);
+      const volume = await requireLocalVolume(engine, name, { needsData: true });
+      const { directory, labels } = volume;
       const scan = await this.#getSnapshot(name).scan(directory, signal);
       volumes.push({
         name,
         directory,
         labels,
         scan,
-        isEmpty: (await inspectContent({ driver: "local", options: {}, directory })) !== "data",
+        isEmpty: (await inspectContent(volume)) !== "data",
       });
     }
     const report = {
@@ -88,7 +89,7 @@ export class StandbySource {
     const storage = await createStorage(engine, id);
     const volumes = await Promise.all(
       names.map(async (name) => {
-        const { directory: volume } = await requireLocalVolume(engine, name);
+        const { directory: volume } = await requireLocalVolume(engine, name, { needsData: true });
         return { name, volume, snapshot: getSubdirectory(storage, name) };
       }),
     );

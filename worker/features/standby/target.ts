@@ -19,7 +19,12 @@ import type { SeedRequest } from "../../io/feature.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
-import { keepFiles, removeWithContainers, requireReplaceable } from "../../io/volumes/transfer/install.ts";
+import {
+  keepFiles,
+  rejectMountPoint,
+  removeWithContainers,
+  requireReplaceable,
+} from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
@@ -74,6 +79,10 @@ export class StandbyTarget {
       throw precondition(
         "Docker's userns-remap setting differs from the source node's, so the files would have the wrong owner",
       );
+    for (const name of names) {
+      const existing = await this.#engine.volume(name);
+      if (existing !== undefined) await rejectMountPoint(name, existing);
+    }
     const storage = await createStorage(this.#engine, this.#id);
     const record = await readRecord(storage);
     if (record?.isInstalling === true) throw precondition("a failover is using the standby copy");

@@ -22,9 +22,13 @@ export interface LocalVolume extends EngineVolume {
 
 /**
  * Returns the volume, or throws PRECONDITION if it is not a plain volume of the `local` driver. The volume's directory
- * is the mount point that the engine reports, and must have the form `…/NAME/_data`.
+ * is the mount point that the engine reports, and must have the form `…/NAME/_data`. Set `needsData` to copy its files.
  */
-export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: string): Promise<LocalVolume> {
+export async function requireLocalVolume(
+  engine: Pick<Engine, "volume">,
+  name: string,
+  { needsData = false } = {},
+): Promise<LocalVolume> {
   const createVolumeError = (cause: string): SkeinError =>
     new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
   if (!volumeNamePattern.test(name)) throw createVolumeError("has an invalid name");
@@ -38,7 +42,7 @@ export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: s
   const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
   if (stats?.isDirectory() !== true)
     throw createVolumeError(`has the mount point "${directory}", which is not a volume directory`);
-  await requireDisk(name, volume);
+  await requireDisk(name, volume, { needsData });
   // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
   // containers cannot change that part of the path.
   return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };

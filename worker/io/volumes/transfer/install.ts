@@ -25,10 +25,7 @@ export async function requireReplaceable(
   if ((await engine.volume(name)) === undefined) return undefined;
   const volume = await requireLocalVolume(engine, name);
   if (!volume.users.every(isStoppedTask)) throw precondition(`volume ${name} already exists, and a container uses it`);
-  if (await isMounted(volume.directory))
-    throw precondition(
-      `volume ${name} cannot be replaced, because ${volume.directory} is a mount point: unmount that disk and remove the volume, or choose another node`,
-    );
+  await rejectMountPoint(name, volume);
   if ((await readdir(volume.directory)).length === 0) return volume;
   // An interrupted attempt of this move installed the volume. If the move had been committed, it would have a mark.
   const isOwn = volume.labels[movedByLabel] === moveId && volume.users.length === 0;
@@ -39,6 +36,14 @@ export async function requireReplaceable(
   throw precondition(
     `volume ${name} already exists: if its data is not needed, remove its exited containers and run "docker volume rm ${name}" on that node`,
   );
+}
+
+/** A volume is replaced by renaming a directory, which is impossible for a mount point. */
+export async function rejectMountPoint(name: string, volume: { readonly directory: string }): Promise<void> {
+  if (await isMounted(volume.directory))
+    throw precondition(
+      `volume ${name} cannot be replaced, because ${volume.directory} is a mount point: unmount that disk and remove the volume, or choose another node`,
+    );
 }
 
 /** Moves the files of a volume that is about to be replaced to a new volume. Safe to repeat. */
