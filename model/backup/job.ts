@@ -75,6 +75,8 @@ export interface LastBackup {
 export interface MountInspection {
   /** Absent if no task is running. */
   readonly taskId?: TaskId;
+  /** Set instead of `taskId`, so that the node can find the container of a stopped task. */
+  readonly serviceId?: string;
   readonly volumes: readonly { readonly name: string; readonly path: string }[];
   /** The writable bind mounts in the spec, which the node checks if there is no container. */
   readonly bindMounts: readonly { readonly source: string; readonly target: string }[];

@@ -6,6 +6,7 @@ import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import type { OutsideData } from "../../model/service/outside-data.ts";
 import type { ContainerMount } from "../container.ts";
 import type { Engine } from "../engine/engine.ts";
+import { label } from "../naming.ts";
 
 export interface OutsideDataQuery {
   /** The replica's container. Anonymous volumes can be found only through a container. */
@@ -57,6 +58,18 @@ export async function findOutsideData(
     if (found.size < maxResults && !found.has(path) && (await mayContainFiles(source, signal)))
       found.set(path, { kind, path });
   return [...found.values()].sort((left, right) => (left.path < right.path ? -1 : 1));
+}
+
+/** Returns the service's container that uses the volume, or used it last. An exited container still has its data. */
+export async function findLastContainer(
+  engine: Pick<Engine, "volume">,
+  serviceId: string,
+  volume: string,
+): Promise<string | undefined> {
+  const users = (await engine.volume(volume))?.users ?? [];
+  const containers = users.filter(({ labels, state }) => labels[label.serviceId] === serviceId && state !== "created");
+  // The engine lists the newest container first.
+  return (containers.find(({ state }) => state === "running") ?? containers[0])?.id;
 }
 
 interface Candidate extends OutsideData {

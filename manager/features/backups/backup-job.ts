@@ -136,7 +136,7 @@ export function planInspection(
 ): MountInspection {
   const running = listTasks(view, replica).find((task) => isLive(task) && isRunning(task) && task.nodeId === nodeId);
   return {
-    ...(running && { taskId: running.id }),
+    ...(running ? { taskId: running.id } : { serviceId: replica.service.id }),
     volumes: volumes.map(({ name, path }) => ({ name, path })),
     bindMounts: (replica.service.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
       .filter(({ Type, ReadOnly }) => Type === "bind" && ReadOnly !== true)

@@ -5,6 +5,7 @@ import type { RepositoryExpectation, RestoreJob, VolumesJob } from "../../../mod
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import { parseFilesReply } from "../../../model/parse/backup/directory.ts";
 import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";
+import { label } from "../../naming.ts";
 import { inspectDirectory } from "./target-directory.ts";
 import { createFastRepository } from "./test/fast-repository.ts";
 import { BackupNode } from "./test/node.ts";
@@ -151,8 +152,20 @@ test("reports the files in a writable bind mount when the service has no contain
   expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "bind-mount", path: "/uploads" }]);
 });
 
-test("suspects data in the container when a running task's volumes are empty", async () => {
-  const inspects = { taskId: node.taskId, volumes: [], bindMounts: [] };
+test("reports the anonymous volume of a stopped service's last container", async () => {
+  const [volume, status] = [await node.engine.volume("data"), await node.engine.inspect("db")];
+  const users = [{ id: "old", state: "exited", labels: { [label.serviceId]: "s1" } }];
+  const mounts = [
+    { type: "volume", volume: "a".repeat(64), source: node.path("data"), target: "/db", isWritable: true },
+  ];
+  node.engine.volume = async () => ({ ...volume, users });
+  node.engine.inspect = async () => ({ ...status, pid: 0, mounts });
+  const inspects = { serviceId: "s1", volumes: [{ name: "data", path: "/data" }], bindMounts: [] };
+  expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "anonymous-volume", path: "/db" }]);
+});
+
+test("suspects data in the container when the volumes are empty, even if no task is running", async () => {
+  const inspects = { volumes: [], bindMounts: [] };
   expect(await backUp({}, { inspects })).not.toHaveProperty("outsideData");
   rmSync(node.path("data", "rows"));
   expect((await backUp({}, { inspects })).outsideData).toEqual([{ kind: "container-layer", path: "/" }]);

@@ -3,7 +3,7 @@ import type { BackupChecks, JobReport, LastBackup, RepositoryExpectation } from 
 import { containsLastBackup } from "../../../model/backup/stored-backup.ts";
 import { getMissingBackupAdvice, getTargetKind } from "../../../model/backup/target.ts";
 import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";
-import { findOutsideData } from "../../io/outside-data.ts";
+import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
 import type { JobContext } from "./context.ts";
 import type { Repository, StoredSnapshot } from "./restic/repository.ts";
 import { containsPath, createDirectoryId } from "./target-directory.ts";
@@ -41,7 +41,9 @@ export async function prepareBackup(
     (lastBackup && !containsLastBackup(snapshots, lastBackup)
       ? `the previous backup, from ${formatTime(lastBackup)}, is missing from the repository: ${getMissingBackupAdvice(targetUrl)}`
       : undefined);
-  const containerId = inspects?.taskId && findContainer(inspects.taskId);
+  const { taskId, serviceId, volumes: [volume] = [] } = inspects ?? {};
+  const containerId =
+    serviceId && volume ? await findLastContainer(engine, serviceId, volume.name) : taskId && findContainer(taskId);
   const outsideData = inspects === undefined ? [] : await findOutsideData(engine, { ...inspects, containerId, signal });
   const findings = { ...(outsideData.length > 0 && { outsideData }), ...(repositoryWarning && { repositoryWarning }) };
   return { snapshots, findings: { ...findings, ...(isDirectory && { directory: await inspectDirectory(targetUrl) }) } };

@@ -51,7 +51,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   });
   const result = { ...(await copyVolumes(job, sources, repository, context)), ...findings };
   // If the volume is mounted at the wrong path and the image declares no VOLUME, the data is in the container itself.
-  if (result.bytes !== 0 || job.inspects?.taskId === undefined) return result;
+  if (result.bytes !== 0 || job.inspects === undefined) return result;
   return { ...result, outsideData: [...(result.outsideData ?? []), { kind: "container-layer", path: "/" }] };
 }
 
