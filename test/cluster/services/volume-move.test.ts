@@ -1,6 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import * as fs from "node:fs";
+import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
@@ -267,6 +269,19 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
       Error: expect.stringMatching(`${kind} /absent/.* does not exist on w2`),
     });
     expect(move.StoppedAt).toBeUndefined();
+  });
+
+  test("fails before stopping the task if a process on the target listens on its host-mode port", async ({
+    onTestFinished,
+  }) => {
+    const server = createServer().listen(0, "0.0.0.0");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const { port } = server.address();
+    await world.createService("ports");
+    await cli("service", "update", "--detach", "--publish-add", `mode=host,published=${port},target=80`, "ports");
+    const move = await world.move("ports", "w2");
+    expect([move.Error, move.StoppedAt]).toEqual([expect.stringContaining(`port ${port} is in use on w2`), undefined]);
   });
 
   test("leaves the files of a writable bind mount behind only if the service's label accepts that", async () => {

@@ -1,17 +1,18 @@
-import { stat } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import type { Topics } from "../../../model/node/query.ts";
 import {
   fingerprintsQuery,
   missingPathsQuery,
   missingVolumesQuery,
   outsideDataQuery,
+  usedPortsQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { OutsideDataReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
+import { isListening, parseListeningSockets } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
-import { findOutsideData } from "../../io/outside-data.ts";
+import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
-import { label } from "../../naming.ts";
 
 /** The leader cannot cancel a query, so the node limits the work itself. */
 const queryTimeoutMs = 3_600_000;
@@ -20,6 +21,7 @@ const queryTimeoutMs = 3_600_000;
 export function createMoveQueries(engine: Engine): Topics {
   return {
     ...missingPathsQuery.handle(findMissingPaths),
+    ...usedPortsQuery.handle(findUsedPorts),
     ...missingVolumesQuery.handle((names) => findMissingVolumes(engine, names)),
     ...outsideDataQuery.handle((query) => reportOutsideData(engine, query)),
     ...fingerprintsQuery.handle((query) => computeFingerprints(engine, query)),
@@ -32,16 +34,23 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
   return paths.filter((_, index) => results[index]);
 }
 
+async function findUsedPorts(ports: readonly string[]): Promise<readonly string[]> {
+  // A host without IPv6 has no second table.
+  const tables = await Promise.all([
+    readFile("/proc/net/tcp", "utf8"),
+    readFile("/proc/net/tcp6", "utf8").catch(() => ""),
+  ]);
+  const sockets = tables.flatMap(parseListeningSockets);
+  return ports.filter((port) => isListening({ ports: [Number(port)], all: true }, sockets));
+}
+
 async function findMissingVolumes(engine: Engine, names: readonly string[]): Promise<readonly string[]> {
   const volumes = await Promise.all(names.map((name) => engine.volume(name)));
   return names.filter((_, index) => volumes[index] === undefined);
 }
 
 async function reportOutsideData(engine: Engine, { serviceId, names }: VolumesQuery): Promise<OutsideDataReport> {
-  const users = (await engine.volume(names[0] ?? ""))?.users ?? [];
-  const containers = users.filter(({ labels, state }) => labels[label.serviceId] === serviceId && state !== "created");
-  // The engine lists the newest container first.
-  const containerId = (containers.find(({ state }) => state === "running") ?? containers[0])?.id;
+  const containerId = await findLastContainer(engine, serviceId, names[0] ?? "");
   const query = { containerId, volumes: names.map((name) => ({ name })), signal: AbortSignal.timeout(queryTimeoutMs) };
   return { hasContainer: containerId !== undefined, data: await findOutsideData(engine, query) };
 }

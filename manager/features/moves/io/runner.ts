@@ -15,6 +15,7 @@ import {
   missingPathsQuery,
   moveProgressQuery,
   outsideDataQuery,
+  usedPortsQuery,
 } from "../../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
@@ -31,7 +32,7 @@ import {
 } from "../../../io/controller/node-operations.ts";
 import { findMissingPath } from "../../../io/volumes/host-paths.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
-import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
+import { findOutsideDataProblem, listHostPorts } from "../../../operations/task-needs.ts";
 import { createPlacementCheck } from "../../../plan/explain.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
 import { describeSharingProblem, listSharingSlots } from "../../../volume/sharing-services.ts";
@@ -159,6 +160,10 @@ export class MoveRunner {
       this.#query(to, missingPathsQuery, paths),
     );
     if (missing !== undefined) return `${missing} first`;
+    const ports = listHostPorts(service);
+    const [usedPort] = ports.length === 0 ? [] : ((await this.#query(to, usedPortsQuery, ports)) ?? []);
+    if (usedPort !== undefined)
+      return `port ${usedPort} is in use on ${getNodeName(this.#port, to)}: stop the process or container that listens on it, or choose another node`;
     const report = await this.#query(from, outsideDataQuery, { serviceId: service.id, names });
     return findOutsideDataProblem(service, report ?? { hasContainer: false, data: [] }, getNodeName(this.#port, from));
   }
