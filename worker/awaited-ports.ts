@@ -54,13 +54,16 @@ export function formatSocket({ address, port, isIpv6Only }: ListeningSocket): st
   return address.includes(":") ? `[${address}]:${port}${note}` : `${address}:${port}`;
 }
 
-/** Parses /proc/PID/net/tcp or tcp6. */
-export function parseListeningSockets(table: string): readonly ListeningSocket[] {
-  const rows = table.matchAll(/^ *\d+: ([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
-  return [...rows].map(([, address = "", port = ""]) => ({
-    address: parseAddress(address),
-    port: Number.parseInt(port, 16),
-  }));
+/** Parses /proc/PID/net/tcp, tcp6, udp or udp6. A UDP socket without a peer has the state 07. */
+export function parseListeningSockets(table: string, protocol: "tcp" | "udp" = "tcp"): readonly ListeningSocket[] {
+  const rows = table.matchAll(/^ *\d+: ([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4}) [0-9A-F]+:0000 (0[7A]) /gm);
+  const state = protocol === "tcp" ? "0A" : "07";
+  return [...rows]
+    .filter((row) => row[3] === state)
+    .map(([, address = "", port = ""]) => ({
+      address: parseAddress(address),
+      port: Number.parseInt(port, 16),
+    }));
 }
 
 /** The kernel prints each 32-bit word of an address in host byte order: 127.0.0.1 is 0100007F on x86 and ARM. */

@@ -40,15 +40,12 @@ export function listRequiredPaths(
   });
 }
 
-/** Returns the TCP ports whose connections the service's task would take from any process on its node. */
+/** Returns the ports whose traffic the service's task would take from any process on its node. */
 export function listHostPorts(service: Service): readonly string[] {
   return listActiveSpecs(service)
     .flatMap(({ EndpointSpec }) => EndpointSpec?.Ports ?? [])
-    .filter(
-      ({ PublishMode, Protocol = "tcp", PublishedPort = 0 }) =>
-        PublishMode === "host" && Protocol === "tcp" && PublishedPort > 0,
-    )
-    .map(({ PublishedPort }) => String(PublishedPort));
+    .filter(({ PublishMode, PublishedPort = 0 }) => PublishMode === "host" && PublishedPort > 0)
+    .map(({ PublishedPort, Protocol = "tcp" }) => `${PublishedPort}/${Protocol}`);
 }
 
 /** Returns the reason why the move would lose data that the user has not agreed to leave behind. */

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { createServer } from "node:net";
@@ -271,18 +272,29 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(move.StoppedAt).toBeUndefined();
   });
 
-  test("fails before stopping the task if a process on the target listens on its host-mode port", async ({
-    onTestFinished,
-  }) => {
-    const server = createServer().listen(0, "0.0.0.0");
-    onTestFinished(() => void server.close());
-    await once(server, "listening");
-    const { port } = server.address();
-    await world.createService("ports");
-    await cli("service", "update", "--detach", "--publish-add", `mode=host,published=${port},target=80`, "ports");
-    const move = await world.move("ports", "w2");
-    expect([move.Error, move.StoppedAt]).toEqual([expect.stringContaining(`port ${port} is in use on w2`), undefined]);
-  });
+  test.for(["tcp", "udp"])(
+    "fails before stopping the task if its host-mode %s port is in use on the target",
+    async (name, { onTestFinished }) => {
+      const server = name === "tcp" ? createServer().listen(0, "0.0.0.0") : createSocket("udp4").bind(0);
+      onTestFinished(() => void server.close());
+      await once(server, "listening");
+      const { port } = server.address();
+      await world.createService(name);
+      await cli(
+        "service",
+        "update",
+        "-d",
+        "--publish-add",
+        `mode=host,published=${port},target=80,protocol=${name}`,
+        name,
+      );
+      const move = await world.move(name, "w2");
+      expect([move.Error, move.StoppedAt]).toEqual([
+        expect.stringContaining(`${port}/${name} is in use on w2`),
+        undefined,
+      ]);
+    },
+  );
 
   test("leaves the files of a writable bind mount behind only if the service's label accepts that", async () => {
     const Source = `${world.cluster.directory}/uploads`;

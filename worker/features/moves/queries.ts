@@ -8,7 +8,7 @@ import {
   usedPortsQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { OutsideDataReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
-import { isListening, parseListeningSockets } from "../../awaited-ports.ts";
+import { isLoopback, parseListeningSockets } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
@@ -35,13 +35,14 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
 }
 
 async function findUsedPorts(ports: readonly string[]): Promise<readonly string[]> {
-  // A host without IPv6 has no second table.
-  const tables = await Promise.all([
-    readFile("/proc/net/tcp", "utf8"),
-    readFile("/proc/net/tcp6", "utf8").catch(() => ""),
-  ]);
-  const sockets = tables.flatMap(parseListeningSockets);
-  return ports.filter((port) => isListening({ ports: [Number(port)], all: true }, sockets));
+  const used = new Set<string>();
+  for (const protocol of ["tcp", "udp"] as const) {
+    const ipv4 = await readFile(`/proc/net/${protocol}`, "utf8");
+    const ipv6 = await readFile(`/proc/net/${protocol}6`, "utf8").catch(() => ""); // The host may have no IPv6.
+    for (const socket of parseListeningSockets(ipv4 + ipv6, protocol))
+      if (!isLoopback(socket)) used.add(`${socket.port}/${protocol}`);
+  }
+  return ports.filter((port) => used.has(port));
 }
 
 async function findMissingVolumes(engine: Engine, names: readonly string[]): Promise<readonly string[]> {

@@ -113,7 +113,7 @@ function listSockets({ openPorts, directory }: SocketSource): readonly Listening
   const sockets = openPorts?.(`${directory}/ns/net`);
   if (sockets !== undefined) return sockets;
   const tables = readSocketTables(directory);
-  return tables.length === 0 ? undefined : tables.flatMap(parseListeningSockets);
+  return tables.length === 0 ? undefined : tables.flatMap((table) => parseListeningSockets(table));
 }
 
 /** Reads synchronously, because procfs is in memory and a new container has few sockets. */

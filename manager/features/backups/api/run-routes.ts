@@ -11,7 +11,6 @@ import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { parseRunRequest } from "../../../../model/parse/backup/messages.ts";
-import { missingPathsQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
 import { isLive } from "../../../../model/task/task.ts";
@@ -20,7 +19,7 @@ import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
-import { findMissingPath } from "../../../io/volumes/host-paths.ts";
+import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findLastNode, type Replica } from "../../../operations/replica.ts";
 import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
 import {
@@ -239,13 +238,13 @@ async function selectDestination(
   // The stored service also has the spec of a held update.
   const stored = findService(view, replica.service.id);
   for (const { id } of candidates) {
-    const missing = await findMissingPath(view, stored, { slot: replica.slot, to: id }, async (paths) => {
+    const obstacle = await findHostObstacle(view, stored, { slot: replica.slot, to: id }, async (query, request) => {
       const client = manager.queryClientOf(id);
-      if (!missingPathsQuery.isSupportedBy(client)) return undefined;
-      return await withTimeout(times.requestMs, signal, (within) => missingPathsQuery.send(client, paths, within));
+      if (!query.isSupportedBy(client)) return undefined;
+      return await withTimeout(times.requestMs, signal, (within) => query.send(client, request, within));
     });
-    if (missing === undefined) return id;
-    rejectionReasons.set(id, missing);
+    if (obstacle === undefined) return id;
+    rejectionReasons.set(id, obstacle);
   }
   const reasons = nodes.slice(0, 5).map((node) => `${getNodeName(view, node.id)}: ${findObstacle(node)}`);
   throw precondition(`no node can receive the data of service ${replica.service.spec.Name} (${reasons.join("; ")})`);

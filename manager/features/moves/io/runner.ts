@@ -10,13 +10,7 @@ import { getHostname } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { parseFingerprints, parseSourceReport, parseStrings } from "../../../../model/parse/move-message.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
-import {
-  fingerprintsQuery,
-  missingPathsQuery,
-  moveProgressQuery,
-  outsideDataQuery,
-  usedPortsQuery,
-} from "../../../../model/parse/node-queries.ts";
+import { fingerprintsQuery, moveProgressQuery, outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
@@ -30,9 +24,9 @@ import {
   runQuery,
   withDeadline,
 } from "../../../io/controller/node-operations.ts";
-import { findMissingPath } from "../../../io/volumes/host-paths.ts";
+import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
-import { findOutsideDataProblem, listHostPorts } from "../../../operations/task-needs.ts";
+import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { createPlacementCheck } from "../../../plan/explain.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
 import { describeSharingProblem, listSharingSlots } from "../../../volume/sharing-services.ts";
@@ -156,14 +150,10 @@ export class MoveRunner {
     const { from, to, volumes } = this.#move;
     const view = this.#port.view();
     const names = getSlotVolumes(view, service, slot, from).filter((name) => volumes.includes(name));
-    const missing = await findMissingPath(view, service, { slot, to }, (paths) =>
-      this.#query(to, missingPathsQuery, paths),
+    const obstacle = await findHostObstacle(view, service, { slot, to }, (query, request) =>
+      this.#query(to, query, request),
     );
-    if (missing !== undefined) return `${missing} first`;
-    const ports = listHostPorts(service);
-    const [usedPort] = ports.length === 0 ? [] : ((await this.#query(to, usedPortsQuery, ports)) ?? []);
-    if (usedPort !== undefined)
-      return `port ${usedPort} is in use on ${getNodeName(this.#port, to)}: stop the process or container that listens on it, or choose another node`;
+    if (obstacle !== undefined) return `${obstacle} first`;
     const report = await this.#query(from, outsideDataQuery, { serviceId: service.id, names });
     return findOutsideDataProblem(service, report ?? { hasContainer: false, data: [] }, getNodeName(this.#port, from));
   }

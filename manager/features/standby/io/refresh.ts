@@ -7,7 +7,6 @@ import type { StandbyPolicy } from "../../../../model/labels/features/standby.ts
 import { pullLabel } from "../../../../model/labels/service.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
-import { missingPathsQuery } from "../../../../model/parse/node-queries.ts";
 import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
@@ -15,7 +14,7 @@ import type { Standby } from "../../../../model/volume/standby.ts";
 import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
-import { findMissingPath } from "../../../io/volumes/host-paths.ts";
+import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
@@ -124,12 +123,10 @@ export class Refresh {
     const port = this.#port;
     const { to } = this.#standby;
     const stored = this.#service;
-    const missing = await findMissingPath(port.view(), stored, this.#standby, (request) =>
-      runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) =>
-        runQuery(port, to, { query: missingPathsQuery, request }, timeout),
-      ),
+    const obstacle = await findHostObstacle(port.view(), stored, this.#standby, (query, request) =>
+      runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) => runQuery(port, to, { query, request }, timeout)),
     );
-    if (missing !== undefined) throw new Error(missing);
+    if (obstacle !== undefined) throw new Error(obstacle);
     const item = buildImageTask(port.view(), { stored, service: getServingService(stored) }, this.#standby);
     // With skein.pull=always, every refresh would query the registry.
     const task = { ...item, serviceLabels: omit(item.serviceLabels, [pullLabel]) };
