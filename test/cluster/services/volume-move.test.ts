@@ -204,6 +204,8 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     await engine.createVolume("again_data", {});
     fs.writeFileSync(world.path("w1", "again_data", "restored"), "");
     engine.volumeStore.set("again_data", "data");
+    await until("the report of the files", async () => (await world.copies("again_data"))["w1"]?.Deleted !== true);
+    expect(await cli("volume", "use", "again_data", "--node", "w1")).toMatchObject({ exitCode: 0 });
     await world.untilRunningOn("again", "w1");
 
     const { State, KeptVolumes: [kept = ""] = [] } = await world.move("again", "w2");
