@@ -168,3 +168,10 @@ test.each([
   const input = { target: { id: "s" }, service: service({ Replicated: { Replicas: 1 } }), tasks, nodes };
   expect(computeConvergence(input)).toMatchObject({ running: 0, status });
 });
+
+test("does not report the failure of a task from before a restore", () => {
+  const tasks = ["1 shutdown failed boom", "1 running starting"].map(task);
+  const target = { id: "s", restoredSlot: 1, restoredAt: tasks[1].CreatedAt };
+  const [slot] = computeConvergence({ target, service: service(two), tasks, nodes }).slots;
+  expect([slot.state, slot.error, slot.crash]).toEqual(["starting", "", undefined]);
+});

@@ -143,7 +143,11 @@ function summarizeReplicas(
   { restoredSlot, restoredAt = "" }: WaitTarget,
 ): Pick<Convergence, "slots" | "running" | "desired"> {
   const tasks = restoredSlot && !isJob(service) ? allTasks.filter(({ Slot }) => Slot === restoredSlot) : allTasks;
-  const statuses = buildReplicaStatuses(service, tasks, nodes);
+  // Tasks that ended with the previous data must not be reported as failures of the restored data.
+  const isObsolete = ({ CreatedAt, Status }: Task): boolean =>
+    Date.parse(CreatedAt) < Date.parse(restoredAt) && terminalStates.includes(Status.State);
+  const current = tasks.some(isActive) && !isJob(service) ? tasks.filter((task) => !isObsolete(task)) : tasks;
+  const statuses = buildReplicaStatuses(service, current, nodes);
   if (restoredSlot === undefined || isJob(service)) return { slots: statuses, ...countTasks(service, tasks, statuses) };
   const exits = tasks.filter(
     ({ CreatedAt, Status }) => Date.parse(CreatedAt) >= Date.parse(restoredAt) && exitedStates.includes(Status.State),
