@@ -1,5 +1,6 @@
 import type { View } from "../../model/cluster/view.ts";
 import { isDockerSocket, parseDevices } from "../../model/labels/container.ts";
+import { listExclusivePorts } from "../../model/network/host-ports.ts";
 import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import {
   describeOutsideData,
@@ -42,10 +43,9 @@ export function listRequiredPaths(
 
 /** Returns the ports whose traffic the service's task would take from any process on its node. */
 export function listHostPorts(service: Service): readonly string[] {
-  return listActiveSpecs(service)
-    .flatMap(({ EndpointSpec }) => EndpointSpec?.Ports ?? [])
-    .filter(({ PublishMode, PublishedPort = 0 }) => PublishMode === "host" && PublishedPort > 0)
-    .map(({ PublishedPort, Protocol = "tcp" }) => `${PublishedPort}/${Protocol}`);
+  return listActiveSpecs(service).flatMap(({ EndpointSpec, Labels }) =>
+    listExclusivePorts(EndpointSpec?.Ports ?? [], Labels),
+  );
 }
 
 /** Returns the reason why the move would lose data that the user has not agreed to leave behind. */

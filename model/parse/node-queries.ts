@@ -94,7 +94,7 @@ export const volumeMarkQuery = new NodeQuery<MarkRequest, void>("volume-mark", i
 export const moveProgressQuery = new NodeQuery<string, MoveProgress>("volume-move-progress", parseMoveProgress);
 /** Takes a list of host paths, and returns the paths that do not exist on the node. */
 export const missingPathsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-paths", parseStrings);
-/** Takes ports such as `80/tcp`, and returns the ports on which a process of the node accepts remote traffic. */
+/** Takes the result of `listExclusivePorts`, and returns the ports on which a process of the node listens. */
 export const usedPortsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-ports", parseStrings);
 /** Takes a list of volume names, and returns the volumes that do not exist on the node. */
 export const missingVolumesQuery = new NodeQuery<readonly string[], readonly string[]>(

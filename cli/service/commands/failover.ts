@@ -32,7 +32,7 @@ export const failover = command({
   flags: { ...flags, slot: stringFlag("The replica to switch, if the service has several replicas") },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
-    const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { service: name });
+    const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { service: name, check: "true" });
     const selected = all.filter(({ Slot }) => values.slot === undefined || `${Slot}` === values.slot);
     const subject = values.slot === undefined ? `service ${name}` : `replica ${values.slot} of service ${name}`;
     if (selected.length === 0)
@@ -58,7 +58,7 @@ export const nodeFailover = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const { api } = context;
-    const all = await api.get<readonly StandbyStatus[]>("/skein/v1/standbys");
+    const all = await api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { check: "true" });
     // Compare the names first, because the node may have been removed from the cluster.
     const isNamed = all.some(({ Source }) => Source.Hostname === name);
     const id = isNamed ? undefined : (await api.get<Node>(`/nodes/${encodeURIComponent(name)}`)).ID;

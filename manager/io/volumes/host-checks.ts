@@ -1,9 +1,13 @@
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { describeUsedPort } from "../../../model/network/host-ports.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { missingPathsQuery, usedPortsQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ActiveMove } from "../../../model/volume/move.ts";
+import type { ManagerBackend } from "../../api/backend.ts";
 import { listHostPorts, listRequiredPaths } from "../../operations/task-needs.ts";
 
 type Strings = readonly string[];
@@ -24,5 +28,19 @@ export async function findHostObstacle(
   const ports = listHostPorts(service);
   const used = ports.length === 0 ? [] : await queryNode(usedPortsQuery, ports);
   const port = ports.find((each) => used?.includes(each));
-  return port && `port ${port} is in use on ${hostname}: stop the process or container that listens on it`;
+  return port && describeUsedPort(port, hostname);
+}
+
+/** Runs `findHostObstacle` for an API request. A node that runs an older version is not checked. */
+export function queryHostObstacle(
+  manager: ManagerBackend,
+  service: Service,
+  place: Pick<ActiveMove, "slot" | "to">,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  return findHostObstacle(manager.view(), service, place, async (query, request) => {
+    const client = manager.queryClientOf(place.to);
+    if (!query.isSupportedBy(client)) return undefined;
+    return await withTimeout(times.requestMs, signal, (within) => query.send(client, request, within));
+  });
 }

@@ -1,5 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import * as fs from "node:fs";
+import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
@@ -216,6 +218,21 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("--yes") });
     expect(refused.stdout).toMatch(/standby copy on w1 is from .* later writes will be lost/);
     expect((await world.request("POST", "/skein/v1/services/db/failover")).body.message).toContain("confirm the loss");
+  });
+
+  test("does not fail over while a process on the standby's node uses the task's port", async () => {
+    const server = createServer().listen(0, "0.0.0.0");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const { port } = server.address();
+    await cli("service", "update", "-d", "--publish-add", `mode=host,published=${port},target=80`, "db");
+    const stderr = expect.stringContaining(`port ${port}/tcp is in use on w1`);
+    expect(await cli("service", "failover", "--dry-run", "db")).toMatchObject({ exitCode: 1, stderr });
+    const { Copy } = await untilStatus(() => true);
+    expect((await world.request("POST", `/skein/v1/services/db/failover?copy=${Copy.ID}`)).body.message).toEqual(
+      stderr,
+    );
+    await cli("service", "rollback", "-d", "db");
   });
 
   test("does not offer a copy while it is missing on its node", async () => {

@@ -1,4 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import type { Topics } from "../../../model/node/query.ts";
 import {
   fingerprintsQuery,
@@ -8,8 +8,8 @@ import {
   usedPortsQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { OutsideDataReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
-import { isLoopback, parseListeningSockets } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { findUsedPorts } from "../../io/host/used-ports.ts";
 import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
@@ -32,17 +32,6 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
   const isMissing = ({ code }: NodeJS.ErrnoException): boolean => code === "ENOENT" || code === "ENOTDIR";
   const results = await Promise.all(paths.map((path) => stat(path).then(() => false, isMissing)));
   return paths.filter((_, index) => results[index]);
-}
-
-async function findUsedPorts(ports: readonly string[]): Promise<readonly string[]> {
-  const used = new Set<string>();
-  for (const protocol of ["tcp", "udp"] as const) {
-    const ipv4 = await readFile(`/proc/net/${protocol}`, "utf8");
-    const ipv6 = await readFile(`/proc/net/${protocol}6`, "utf8").catch(() => ""); // The host may have no IPv6.
-    for (const socket of parseListeningSockets(ipv4 + ipv6, protocol))
-      if (!isLoopback(socket)) used.add(`${socket.port}/${protocol}`);
-  }
-  return ports.filter((port) => used.has(port));
 }
 
 async function findMissingVolumes(engine: Engine, names: readonly string[]): Promise<readonly string[]> {

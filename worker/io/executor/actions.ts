@@ -5,6 +5,7 @@ import type { NodeId, TaskId } from "../../../base/id.ts";
 import { specImageLabel } from "../../../model/image/engine-name.ts";
 import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
 import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
+import { describeUsedPort } from "../../../model/network/host-ports.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { findIgnoredFields } from "../../../model/service/unsupported-limits.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
@@ -17,6 +18,7 @@ import type { ContainerPlan } from "../../engine/plan.ts";
 import { buildContainerLabels, getContainerName, label } from "../../naming.ts";
 import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
+import { findUsedPorts } from "../host/used-ports.ts";
 import { ImageManager, type ImageSourceFactory, type PullStatus } from "../images/manager.ts";
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
@@ -134,6 +136,17 @@ export class ContainerActions {
   async preparePlan(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan> {
     await this.prepare(task, signal, () => undefined);
     return await this.#plan(task, (await this.#options.engine.info()).remappedRoot);
+  }
+
+  /** Host-mode ports are NAT rules, which would silently take the connections of a process on the same port. */
+  async requireFreePorts(task: TaskItem, ports: readonly string[]): Promise<void> {
+    const { dataplane, assignments, describe } = this.#options;
+    const [used] = await findUsedPorts(ports);
+    if (used === undefined) return;
+    // Tasks on these networks get no NAT rules.
+    const { attachments } = dataplane.getContainerNetworking(task, assignments());
+    if (attachments.some(({ network }) => network.name === "host" || network.name === "none")) return;
+    throw new Error(describeUsedPort(used, (await describe()).hostname));
   }
 
   /** Creates the networks for a standalone container, and returns its network settings. */

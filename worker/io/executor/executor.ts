@@ -8,6 +8,7 @@ import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
+import { listNewHostPorts } from "../../host-ports.ts";
 import { withClosingTime } from "../../route-readiness.ts";
 import {
   buildFailureReport,
@@ -263,8 +264,11 @@ export class Executor {
     const { engine, actions } = this.#options;
     switch (action.do) {
       case "create":
+        // Creating the container would also create volumes, which tie the service to this node.
+        if (record.item().desiredState !== "ready") await this.#requireHostPorts(record);
         return record.markCreated(await actions.create(record.item(), signal));
       case "start":
+        await this.#requireHostPorts(record);
         await actions.volumes.requireDisks(record.item());
         await record.expectEvent("start", engine.start(record.requireContainer(), signal));
         return await record.refresh();
@@ -278,6 +282,12 @@ export class Executor {
         return record.markRemoved();
       default:
     }
+  }
+
+  #requireHostPorts(record: TaskRecord): Promise<void> {
+    const { actions, clock } = this.#options;
+    const others = [...this.#records.values()].map(({ context }) => context);
+    return actions.requireFreePorts(record.item(), listNewHostPorts(record.item(), others, clock.now()));
   }
 
   async #handleFailure(record: TaskRecord, action: EngineAction, error: unknown): Promise<void> {

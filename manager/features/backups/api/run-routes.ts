@@ -1,7 +1,5 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
-import { withTimeout } from "../../../../base/io/with-timeout.ts";
-import { times } from "../../../../base/limit.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
 import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
@@ -19,7 +17,7 @@ import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
-import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
+import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findLastNode, type Replica } from "../../../operations/replica.ts";
 import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
 import {
@@ -238,11 +236,7 @@ async function selectDestination(
   // The stored service also has the spec of a held update.
   const stored = findService(view, replica.service.id);
   for (const { id } of candidates) {
-    const obstacle = await findHostObstacle(view, stored, { slot: replica.slot, to: id }, async (query, request) => {
-      const client = manager.queryClientOf(id);
-      if (!query.isSupportedBy(client)) return undefined;
-      return await withTimeout(times.requestMs, signal, (within) => query.send(client, request, within));
-    });
+    const obstacle = await queryHostObstacle(manager, stored, { slot: replica.slot, to: id }, signal);
     if (obstacle === undefined) return id;
     rejectionReasons.set(id, obstacle);
   }

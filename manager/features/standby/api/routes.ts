@@ -1,11 +1,13 @@
 import { formatAge } from "../../../../base/duration.ts";
-import { SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { asId } from "../../../../base/id.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
+import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
 import { formatRestoreNote } from "../status.ts";
 import { describeStandbys } from "./convert.ts";
@@ -17,14 +19,22 @@ export function standbyRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function listStandbys(manager: ManagerBackend, { query }: Call): Promise<ApiResponse> {
+async function listStandbys(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const name = query.get("service") ?? "";
   const services = name === "" ? listVisibleServices(view) : [findService(view, name)];
-  return json(
-    200,
-    services.flatMap((service) => describeStandbys(view, service, manager.now())),
+  const checksHosts = query.get("check") === "true";
+  const statuses = services.flatMap((service) =>
+    describeStandbys(view, service, manager.now()).map(async (status) => {
+      const { Slot: slot, Target, Copy } = status;
+      if (!checksHosts || Target === undefined || Copy === undefined || status.Obstacle !== undefined) return status;
+      const place = { slot, to: asId<"node">(Target.NodeID) };
+      // One unresponsive node must not block the failover of other services.
+      const Obstacle = await queryHostObstacle(manager, service, place, signal).catch(getErrorMessage);
+      return Obstacle === undefined ? status : { ...status, Obstacle };
+    }),
   );
+  return json(200, await Promise.all(statuses));
 }
 
 /** Moves the replica if its source is available. Otherwise the client must name the copy, to accept the data loss. */
@@ -40,6 +50,8 @@ export async function handleFailover(manager: ManagerBackend, { params, query, s
     const move = { kind: "moveService", id: service.id, slot, nodeId: standby.to } as const;
     return respondToFailover(await manager.submit(move, signal));
   }
+  const obstacle = await queryHostObstacle(manager, service, standby, signal);
+  if (obstacle !== undefined) throw createFailoverError(service, obstacle);
   if (standbyId === "") {
     const state = `the data on ${getNodeName(view, source.from)} is unavailable, and the standby copy is ${formatAge(manager.now() - standby.capturedAt)} old${formatRestoreNote(standby)}`;
     throw createFailoverError(service, `${state}: confirm the loss of later writes with copy=${standby.id}`);
