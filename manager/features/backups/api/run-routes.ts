@@ -116,7 +116,7 @@ export async function handleRestore(
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
     Volumes: job.volumes.map(({ name }) => name),
-    Abandons: [...new Set(abandonedCopies.map(({ hostname }) => hostname))],
+    Abandons: [...new Set(abandonedCopies.filter((copy) => copy.nodeId !== nodeId).map(({ hostname }) => hostname))],
   };
   const result = request.DryRun === true ? { warnings } : await submitWithTimeout(manager, command, call.signal);
   const Warnings = [

@@ -214,11 +214,13 @@ const stepMessages: Readonly<Record<RunStep, string>> = {
 function toRunSummary(view: View, run: BackupRun): RunSummary {
   const { step, nodeId, waitingFor } = run;
   const isStuck = step === "install" && nodeId !== undefined && isNodeLost(view, nodeId);
+  const stepMessage =
+    run.kind === "verify" && step === "restore" ? "restoring and checking the backup" : step && stepMessages[step];
   return buildResponse<RunSummary>({
     ID: run.id,
     Kind: run.kind,
     State: run.state,
-    Message: isStuck ? `waiting for node ${run.hostname}, which is down` : (waitingFor ?? (step && stepMessages[step])),
+    Message: isStuck ? `waiting for node ${run.hostname}, which is down` : (waitingFor ?? stepMessage),
     Error: run.error,
     Warnings: run.warnings,
     Service: run.service?.name,

@@ -59,6 +59,11 @@ export function verifyBackups(
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
     selectSlots(draft, service, backup.slot);
+    const node = findDataNode(draft, { service, slot: backup.slot });
+    if (typeof node !== "string" && node.isBrief !== true)
+      throw precondition(
+        `cannot verify ${service.spec.Name}.${backup.slot}, because a verification runs on the node that has the replica's data: ${node.obstacle}`,
+      );
     return { ...getRunSubject(target, service, repository), kind: "verify", slot: backup.slot, backup };
   });
   return queueRuns(draft, runs, context);

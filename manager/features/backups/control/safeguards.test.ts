@@ -277,6 +277,14 @@ test("raises an alert until a dump command no longer prints an error", () => {
 });
 
 describe("verification", () => {
+  test("is rejected at once while the node with the data is down", () => {
+    const simulation = withBackup();
+    simulation.setStatus("w1", "down");
+    const { service, backups } = simulation;
+    const verify = () => simulation.run({ kind: "verifyBackup", id: service.id, target: "offsite", backups });
+    expect(verify).toThrow(/cannot verify db\.1.*w1.* down/);
+  });
+
   test("keeps the alert about the newest backup when an older backup passes", () => {
     const simulation = withBackup();
     simulation.wait(hourMs).backUp();
