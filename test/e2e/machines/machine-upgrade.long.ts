@@ -45,7 +45,7 @@ afterAll(async () => {
 });
 
 function listContainers(): Promise<readonly string[]> {
-  const line = "docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps --all --quiet) | sort";
+  const line = "docker inspect --format '{{.Name}} {{.Id}} {{.State.StartedAt}}' $(docker ps --all --quiet) | sort";
   return Promise.all(lab.hosts.map((host) => lab.sh(host, line)));
 }
 
@@ -101,7 +101,8 @@ test("no container is restarted and no request is dropped during the upgrade and
   console.log(`${report.answered} requests`);
   expect(report).toMatchObject({ failures: [], uncounted: 0 });
   expect(report.answered).toBeGreaterThan(100);
-  expect(await listContainers()).toEqual(containers);
+  const tasks = await lab.sh("m1", "skein stack ps --no-trunc counter");
+  expect(await listContainers(), tasks).toEqual(containers);
 });
 
 test("leaves no standby DNS resolver running", async () => {
