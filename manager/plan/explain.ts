@@ -58,6 +58,16 @@ export function createPlacementCheck(view: View, service: Service): (node: Node)
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
 }
 
+/** Describes why the scheduler would not start the service's task on a node that receives its data. */
+export function findPlacementProblem(view: View, service: Service, nodeId: NodeId): string | undefined {
+  const node = view.node(nodeId);
+  if (node === undefined) return undefined;
+  const reasons = createPlacementCheck(view, service)(node);
+  if (reasons.length === 0) return undefined;
+  const hostname = getHostname(node);
+  return `the task cannot run on ${hostname}: ${reasons.join("; ")} (to list the tasks there, run "skein node ps ${hostname}")`;
+}
+
 function getNextTaskRequirements(view: View, service: ConfiguredService) {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);

@@ -14,7 +14,7 @@ import { abandonReleaseTasks, recoverReplica } from "../../operations/recovery.t
 import { isNodeLost } from "../../operations/replica.ts";
 import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes } from "../../operations/volume-switch.ts";
-import { createPlacementCheck } from "../../plan/explain.ts";
+import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem, listOldCopiesToKeep } from "../../volume/move-checks.ts";
 import {
@@ -76,14 +76,10 @@ export function findStartProblem(
   if (blocker !== undefined) return describeConflict(blocker);
   if (service.failover?.state === "installing") return "another failover of the service is in progress: wait for it";
   if (!isSourceLost(view, source)) return `node ${getNodeName(view, source.from)} is available again: retry`;
-  const node = view.node(standby.to);
   const problem = findStandbyNodeProblem(view, service, source, standby.to);
-  if (problem !== undefined || node === undefined) return problem;
+  if (problem !== undefined) return problem;
   if (standby.isInstalling === true) return "the previous failover is still being undone: retry later";
-  const reasons = createPlacementCheck(view, service)(node);
-  return reasons.length === 0
-    ? undefined
-    : `the task cannot run on ${getNodeName(view, node.id)}: ${reasons.join("; ")}`;
+  return findPlacementProblem(view, service, standby.to);
 }
 
 /** Returns the failover that is installing this copy. */

@@ -11,7 +11,7 @@ export function explainOutage(view: View, { service, slot, nodeId }: ReplicaOnNo
   const standby = listCompleteStandbys(view, service.id, slot).find(({ to }) => to !== nodeId);
   const node = standby && view.node(standby.to);
   if (standby === undefined || node === undefined) return [];
-  const [obstacle] = createPlacementCheck(view, service)(node);
+  const [obstacle = standby.taskError] = createPlacementCheck(view, service)(node);
   const copy = `${getHostname(node)} has a standby copy (${formatAge(now - standby.capturedAt)} old)`;
   return [obstacle === undefined ? copy : `${copy}, but could not run the task: ${obstacle}`];
 }

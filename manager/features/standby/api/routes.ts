@@ -8,6 +8,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../a
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
+import { findPlacementProblem } from "../../../plan/explain.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
 import { formatRestoreNote } from "../status.ts";
 import { describeStandbys } from "./convert.ts";
@@ -30,7 +31,9 @@ async function listStandbys(manager: ManagerBackend, { query, signal }: Call): P
       if (!checksHosts || Target === undefined || Copy === undefined || status.Obstacle !== undefined) return status;
       const place = { slot, to: asId<"node">(Target.NodeID) };
       // One unresponsive node must not block the failover of other services.
-      const Obstacle = await queryHostObstacle(manager, service, place, signal).catch(getErrorMessage);
+      const Obstacle =
+        findPlacementProblem(view, service, place.to) ??
+        (await queryHostObstacle(manager, service, place, signal).catch(getErrorMessage));
       return Obstacle === undefined ? status : { ...status, Obstacle };
     }),
   );

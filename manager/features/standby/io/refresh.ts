@@ -7,6 +7,7 @@ import type { StandbyPolicy } from "../../../../model/labels/features/standby.ts
 import { pullLabel } from "../../../../model/labels/service.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
+import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
@@ -17,6 +18,8 @@ import { isInterruption, runQuery } from "../../../io/controller/node-operations
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
+import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
+import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import type { RefreshResult } from "../commands.ts";
 import { findService } from "../placement.ts";
@@ -64,7 +67,7 @@ export class Refresh {
         async (signal) => {
           await this.#copy(signal);
           await this.#note();
-          await this.#blameTarget(() => this.#checkTask(signal));
+          await this.#checkTask(signal);
         },
       );
     } catch (error) {
@@ -110,7 +113,8 @@ export class Refresh {
   /** The copy stays recent after such a failure, so its age would never cause an alert. */
   async #checkTask(signal: AbortSignal): Promise<void> {
     try {
-      await this.#prepareTask(signal);
+      await this.#blameTarget(() => this.#prepareTask(signal));
+      await this.#rejectOutsideData(signal);
     } catch (error) {
       if (!signal.aborted && !isInterruption(error))
         this.#result = { ...this.#result, taskError: sanitizeText(getErrorMessage(error)) };
@@ -123,14 +127,29 @@ export class Refresh {
     const port = this.#port;
     const { to } = this.#standby;
     const stored = this.#service;
-    const obstacle = await findHostObstacle(port.view(), stored, this.#standby, (query, request) =>
-      runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) => runQuery(port, to, { query, request }, timeout)),
-    );
+    const obstacle =
+      findPlacementProblem(port.view(), stored, to) ??
+      (await findHostObstacle(port.view(), stored, this.#standby, (query, request) =>
+        runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) =>
+          runQuery(port, to, { query, request }, timeout),
+        ),
+      ));
     if (obstacle !== undefined) throw new Error(obstacle);
     const item = buildImageTask(port.view(), { stored, service: getServingService(stored) }, this.#standby);
     // With skein.pull=always, every refresh would query the registry.
     const task = { ...item, serviceLabels: omit(item.serviceLabels, [pullLabel]) };
     await runStep(port, this.#standby, { nodeId: to, step: { kind: "pull", task } }, signal);
+  }
+
+  /** Throws if the task has data that the copy lacks. No check is possible once the source has failed. */
+  async #rejectOutsideData(signal: AbortSignal): Promise<void> {
+    const port = this.#port;
+    const { from, serviceId, volumes: names } = this.#standby;
+    const report = await runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) =>
+      runQuery(port, from, { query: outsideDataQuery, request: { serviceId, names } }, timeout),
+    );
+    const problem = report && findOutsideDataProblem(this.#service, report, getNodeName(port.view(), from));
+    if (problem !== undefined) throw new Error(problem);
   }
 
   /** Counts a failure against the target node, so that the standby eventually moves to another node. */
