@@ -65,7 +65,11 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     return await untilStatus(() => true);
   }
 
-  beforeAll(() => world.setUp(), 60_000);
+  beforeAll(async () => {
+    await world.setUp();
+    // The CLI adds the tag when it creates or updates a service.
+    for (const name of ["w1", "w2"]) world.node(name).engine.images.add("busybox:latest");
+  }, 60_000);
   afterEach(({ task }) => {
     if (task.result?.state === "fail") process.stderr.write(world.cluster.logs.slice(-3_000));
   });
@@ -126,6 +130,37 @@ describe.runIf(process.getuid?.() === 0)("standby copies", () => {
     await refresh({ error: "earlier failure" });
     await untilStatus(({ Error: error }) => error === undefined);
     expect(listProblems()).toEqual([]);
+  });
+
+  test("reports that the scheduler would no longer place the task on the standby's node", async () => {
+    const port = "mode=host,published=1,target=80,protocol=udp";
+    expect(await cli("service", "update", "--publish-add", port, "db")).toMatchObject({ exitCode: 0 });
+    const flags = ["--no-resolve-image", "--publish", port, "--constraint=node.hostname==w2"];
+    expect(await cli("service", "create", "-d", "--name=other", ...flags, "busybox")).toMatchObject({ stderr: "" });
+    await world.untilRunningOn("other", "w2");
+    const stderr = expect.stringContaining("host port udp/1 is in use");
+    expect(await cli("service", "failover", "--dry-run", "db")).toMatchObject({ exitCode: 1, stderr });
+    await refresh();
+    expect((await untilStatus(({ Copy }) => Copy?.TaskError !== undefined)).Error).toEqual(stderr);
+    await cli("service", "rm", "other");
+    await cli("service", "rollback", "db");
+    await refresh({ error: "earlier failure" });
+    await untilStatus(({ Error: error }) => error === undefined);
+  });
+
+  test("reports data outside the volumes until the user accepts leaving it", async () => {
+    const uploads = `${world.cluster.directory}/uploads`;
+    fs.mkdirSync(uploads);
+    fs.writeFileSync(`${uploads}/photo`, "photo");
+    const update = await cli("service", "update", "--mount-add", `type=bind,source=${uploads},target=/uploads`, "db");
+    expect(update.exitCode, update.stderr).toBe(0);
+    await refresh();
+    const { Copy } = await untilStatus((status) => status.Copy?.TaskError !== undefined);
+    expect(Copy.TaskError).toContain("skein.volume-ignore=/uploads");
+    expect((await cli("node", "outage", "w1")).stdout).toContain("data outside the named volumes");
+    await cli("service", "update", "--label-add", "skein.volume-ignore=/uploads", "db");
+    await refresh({ error: "earlier failure" });
+    await untilStatus(({ Error: error }) => error === undefined);
   });
 
   test("keeps the previous copy when the source is empty", async () => {
