@@ -123,7 +123,7 @@ function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNull
     ...(Abandons.length === 0
       ? []
       : [
-          `The data on ${Abandons.join(", ")} will be abandoned, and will not be used even if the node comes back online.`,
+          `The data on ${Abandons.join(", ")} will be abandoned, and will not be used even if it becomes available again.`,
         ]),
   ];
   return `${lines.join("\n")}\n`;

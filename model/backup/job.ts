@@ -130,6 +130,8 @@ export interface StateJob extends BackupChecks {
  */
 interface CommitJob {
   readonly kind: "commit";
+  /** If set, the node first reads the snapshots from the target without its cache. Older nodes ignore this field. */
+  readonly readsBack?: true;
   readonly snapshotIds: readonly string[];
 }
 

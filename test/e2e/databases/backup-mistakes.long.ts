@@ -103,6 +103,8 @@ test("sends an alert for each mistake that would lose data in a disaster", async
   expect(
     await Promise.all(["run unmounted_db", "verify damaged_db", "run full_db"].map((args) => fails(`backup ${args}`))),
   ).toEqual([true, true, true]);
+  const reused = await cluster.attempt("m1", "skein backup run damaged_db");
+  expect(reused).toMatchObject({ code: 1, stderr: expect.stringContaining("--create-repository stacks/damaged") });
   await cluster.attempt("m1", "skein backup run path_db"); // This backup may succeed, but must then raise an alert.
   const expected = [
     /The last backup of unmounted_db failed/,

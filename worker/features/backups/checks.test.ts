@@ -57,6 +57,25 @@ describe("verification", () => {
     expect(readdirSync(`${node.directory}/state/temporary-caches`)).toEqual([]);
   });
 
+  test("does not commit a backup that reuses damaged data", async () => {
+    await createBackup();
+    const files = readdirSync(`${node.repository}/data`, { recursive: true, withFileTypes: true });
+    const { snapshotIds } = await node.run({ kind: "volumes", volumes: [{ name: "data", tags: ["new"] }] });
+    const job = { kind: "commit", snapshotIds, readsBack: true };
+    const packs = files.filter((entry) => entry.isFile()).map(({ parentPath, name }) => `${parentPath}/${name}`);
+    expect(packs).toHaveLength(2);
+    for (const file of packs) {
+      const content = readFileSync(file);
+      rmSync(file);
+      writeFileSync(file, Buffer.alloc(content.length));
+      expect((await node.run(job)).error).toMatch(/^restic dump /);
+      writeFileSync(file, content);
+    }
+    expect(await node.list("new", "complete")).toEqual([]);
+    // The second job repeats the first, as after a restart.
+    expect([(await node.run(job)).state, (await node.run(job)).state]).toEqual(["complete", "complete"]);
+  });
+
   test("fails when the repository lacks the last good backup", async () => {
     const job = { ...(await createBackup()), verifies: { lastBackup: { ...lastBackup, time: 2_000 } } };
     expect((await node.run(job)).error).toContain(

@@ -255,7 +255,8 @@ export class BackupRunner {
     if (busyVolume !== undefined)
       throw new Error(`volume ${busyVolume.name} is still being restored: retry when its task has started`);
     if (job.kind === "install") return await installVolumes(id, job, context, { onWait, signal: this.#options.signal });
-    const emptyCache = job.kind === "restore" && job.verifies !== undefined ? id : undefined;
+    const isCheck = job.kind === "restore" ? job.verifies !== undefined : job.kind === "commit" && job.readsBack;
+    const emptyCache = isCheck ? id : undefined;
     return await this.#withRepository(access, { signal, onWait, emptyCache }, async (repository) => {
       switch (job.kind) {
         case "volumes":
@@ -271,6 +272,7 @@ export class BackupRunner {
           return { ...result, isUncached: true };
         }
         case "commit":
+          if (job.readsBack === true) await repository.readBack(job.snapshotIds);
           await repository.commit(job.snapshotIds);
           return {};
         case "forget":

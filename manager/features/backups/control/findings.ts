@@ -11,6 +11,7 @@ import {
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getStorageByNode, isLocalDirectory } from "../known-repositories.ts";
+import { describeUnverifiedBackup } from "../verification.ts";
 import { findReplica, type StartedRun } from "./start-run.ts";
 
 /**
@@ -37,6 +38,7 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   const warnings = [
     isLocal && target?.allowsLocal !== true && localWarning,
     dataWarning,
+    describeUnverifiedBackup(draft, run),
     checkOtherFiles(run, report.otherFiles ?? [], spec),
     report.unreadBytes !== undefined &&
       `the restore command did not read the last ${report.unreadBytes} bytes of the dump: check that the data is complete`,

@@ -127,7 +127,13 @@ export function forgetExpiredSnapshots(
   if (snapshotIds.length > 0 || (isManual && snapshots.length > 0) || mayHaveUnusedData(draft, run)) {
     const remaining = expiredIds.length - snapshotIds.length;
     const warning = remaining > 0 && { warnings: [`${remaining} expired snapshots remain for the next prune`] };
-    assignJob(draft, { ...run, ...warning }, "forget", { kind: "forget", snapshotIds });
+    const keptAll = isManual &&
+      snapshotIds.length === 0 && {
+        warnings: [
+          `no backup was removed, because all are needed by ${getKeepSetting(run)} or the rules for recent, manual and verified backups`,
+        ],
+      };
+    assignJob(draft, { ...run, ...warning, ...keptAll }, "forget", { kind: "forget", snapshotIds });
   } else if (isManual) {
     finishRun(draft, { ...run, warnings: [`no backups were found in target ${run.target}`] }, { now });
   } else {

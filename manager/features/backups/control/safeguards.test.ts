@@ -277,6 +277,23 @@ test("raises an alert until a dump command no longer prints an error", () => {
 });
 
 describe("verification", () => {
+  test("reads new backups back until a verification passes again", () => {
+    const simulation = withBackup();
+    const backUpAfterVerification = (failing) => {
+      simulation.node("w1").failing = failing;
+      const backups = simulation.backups.slice(0, 1);
+      simulation.run({ kind: "verifyBackup", id: simulation.service.id, target: "offsite", backups });
+      const id = simulation.settle().wait(hourMs).backUp();
+      simulation.stepUntil(id, "commit");
+      const findRun = () => simulation.runs.find((run) => run.id === id);
+      const { readsBack } = findRun().job.spec;
+      simulation.settle();
+      return [readsBack, findRun().warnings];
+    };
+    expect(backUpAfterVerification("restore")).toEqual([true, [expect.stringContaining("last verification failed")]]);
+    expect(backUpAfterVerification(undefined)).toEqual([undefined, undefined]);
+  });
+
   test("is rejected at once while the node with the data is down", () => {
     const simulation = withBackup();
     simulation.setStatus("w1", "down");

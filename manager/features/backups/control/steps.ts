@@ -28,6 +28,7 @@ import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { describeOtherWriter, findDataNode, mayStopForBackup, tooFewTasksError } from "../backup-job.ts";
 import { checkDestination } from "../restore-plan.ts";
+import { explainReadBackFailure, needsReadBack } from "../verification.ts";
 import { applyFindings } from "./findings.ts";
 import {
   findOperationObstacle,
@@ -84,7 +85,7 @@ function failJob(draft: Draft, run: StartedRun, error: string, context: RunConte
   // Removing backups would not help if the node's own disk is full.
   const nodeFix = isNodeOutOfSpace(error) && `free up disk space on node ${run.hostname}`;
   const fix = nodeFix || (isFull && formatFullTargetFix(run));
-  const explanation = fix || explainInterruptedDump(draft, run, error);
+  const explanation = fix || explainReadBackFailure(run, error) || explainInterruptedDump(draft, run, error);
   finishRun(draft, run, { ...context, error: explanation === undefined ? error : `${error}; ${explanation}` });
   // No backup may succeed until a prune has removed the expired backups and the data of the failed attempts.
   if (isFull) pruneFullTarget(draft, run, context);
@@ -237,7 +238,11 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
     throw precondition(`the node reported ${snapshotIds.length} of ${expected} snapshots`);
   const replica = run.heldAt === undefined ? undefined : requireReplica(draft, run);
   if (replica !== undefined && !isStoppedByRun(replica, run)) throw precondition(getDowntimeError(replica, run));
-  assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
+  assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", {
+    kind: "commit",
+    snapshotIds,
+    ...(needsReadBack(draft, run) && { readsBack: true }),
+  });
 }
 
 export function applySnapshotList(

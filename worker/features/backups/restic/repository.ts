@@ -1,6 +1,6 @@
 import { lstat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
-import type { Writable } from "node:stream";
+import { Writable } from "node:stream";
 import type { Clock, Instant } from "../../../../base/clock.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import { completeTag, isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
@@ -148,6 +148,15 @@ export class Repository {
         async () => false,
       ),
     );
+  }
+
+  /** Throws unless all data of the uncommitted snapshots can be read. A snapshot may reuse damaged data. */
+  async readBack(ids: readonly string[]): Promise<void> {
+    // A committed snapshot has a new ID, so a repeated job skips it.
+    for (const { id } of (await this.list([])) ?? []) {
+      if (!ids.some((prefix) => id.startsWith(prefix))) continue;
+      await this.dump(id, "", new Writable({ write: (_chunk, _encoding, done) => done() }), this.#options.signal);
+    }
   }
 
   async commit(ids: readonly string[]): Promise<void> {
