@@ -197,7 +197,8 @@ export class PendingQueue {
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;
     this.#unschedulableGroups.delete(group);
-    this.#volumeDependentGroups.delete(group);
+    // Of a preassigned group, only the open tasks are checked again. The other tasks still need `wakeVolumeUsers`.
+    if (!group.isPreassigned) this.#volumeDependentGroups.delete(group);
     group.isAwaitingVolumes = false;
     group.failure = undefined;
     const hasWork = !group.isPreassigned || group.open.size > 0;
