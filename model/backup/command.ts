@@ -56,7 +56,10 @@ export type BackupCommand =
       readonly result: { readonly snapshots: readonly Snapshot[] } | { readonly error: string };
     };
 
-export type TargetSettings = Omit<BackupTarget, "id" | "meta" | "repositories" | "creatableRepositories" | "nodes">;
+export type TargetSettings = Omit<
+  BackupTarget,
+  "id" | "meta" | "repositories" | "creatableRepositories" | "damagedRepositories" | "nodes"
+>;
 
 interface RestoreRequest {
   readonly target: string;

@@ -132,6 +132,8 @@ interface CommitJob {
   readonly kind: "commit";
   /** If set, the node first reads the snapshots from the target without its cache. Older nodes ignore this field. */
   readonly readsBack?: true;
+  /** Set together with `readsBack`. The node also reads the whole repository, and reports `isIntact`. */
+  readonly checksRepository?: true;
   readonly snapshotIds: readonly string[];
 }
 
@@ -250,6 +252,8 @@ export interface JobReport {
   readonly directory?: DirectoryInfo;
   /** Confirms that a verification did not read the node's cache. Older nodes do not set this field. */
   readonly isUncached?: boolean;
+  /** Whether the check of the whole repository has passed. */
+  readonly isIntact?: boolean;
 }
 
 export interface SnapshotQuery {
@@ -281,4 +285,19 @@ export function isOutOfSpace(error: string): boolean {
   return /^restic .*(no space left|quota|insufficient storage|minimum free d|storage ?full|cap exceeded|SSH_FX_FAILURE)/i.test(
     error,
   );
+}
+
+const damagePatterns = [
+  /ciphertext verification failed|nonce is invalid|invalid data returned|invalid hash|not found in (repository|index)/,
+  /(StreamPack|<(data|index)\/\w+>)[^;]{0,500}(does not exist|no such file|EOF)/,
+];
+
+/** Whether a job's error indicates that a data or index file is corrupt, truncated or missing. */
+export function isRepositoryDamaged(error: string): boolean {
+  return error.startsWith("restic ") && damagePatterns.some((pattern) => pattern.test(error));
+}
+
+/** Whether a restore job has stopped to protect the free space of its node. */
+export function lacksRestoreSpace(error: string): boolean {
+  return error.startsWith("not enough disk space");
 }

@@ -25,6 +25,8 @@ export interface BackupTarget {
   readonly repositories?: readonly string[];
   /** The paths of the repositories that an admin has allowed the next backup to create. */
   readonly creatableRepositories?: readonly string[];
+  /** The repositories in which a run has found damage, by path. `directoryId` tells the nodes' own directories apart. */
+  readonly damagedRepositories?: Readonly<Record<string, { readonly at: number; readonly directoryId?: string }>>;
   /** For a directory target: what each node has found and stored there. Read this field through `getStorageByNode`. */
   readonly nodes?: StorageByNode;
   /** Set if an admin has accepted that the backups are on the nodes' own disks. */
@@ -80,10 +82,18 @@ export function getRepositoryPath(service: string, stack: string | undefined): s
   return stack === undefined ? `services/${service}` : `stacks/${stack}`;
 }
 
-export function withoutCredentials(target: BackupTarget): BackupTarget {
+export function withoutCredentials(target: BackupTarget, stacks: readonly string[] | undefined): BackupTarget {
   // The repository paths contain the names of all stacks.
   const nodes = Object.fromEntries(Object.keys(target.nodes ?? {}).map((id) => [id, { repositories: [] }]));
-  return { ...omit(target, ["repositories", "creatableRepositories"]), nodes, credentials: {}, key: "" };
+  const isVisible = (path: string): boolean => stacks?.some((stack) => getRepositoryPath("", stack) === path) ?? true;
+  const damaged = Object.entries(target.damagedRepositories ?? {}).filter(([path]) => isVisible(path));
+  return {
+    ...omit(target, ["repositories", "creatableRepositories", "damagedRepositories"]),
+    ...(damaged.length > 0 && { damagedRepositories: Object.fromEntries(damaged) }),
+    nodes,
+    credentials: {},
+    key: "",
+  };
 }
 
 /** Returns the advice for backups that are missing from the target with this URL. */

@@ -142,8 +142,10 @@ export class VisibleView implements View {
     toArray(this.#all.standby(id)).find((row) => isVisible(this.#permissions, "standby", row));
   standbys: View["standbys"] = () =>
     [...this.#all.standbys()].filter((row) => isVisible(this.#permissions, "standby", row));
-  backupTarget: View["backupTarget"] = (name) => toArray(this.#all.backupTarget(name)).map(withoutCredentials)[0];
-  backupTargets: View["backupTargets"] = () => [...this.#all.backupTargets()].map(withoutCredentials);
+  backupTarget: View["backupTarget"] = (name) =>
+    toArray(this.#all.backupTarget(name)).map((target) => withoutCredentials(target, this.#permissions.stacks))[0];
+  backupTargets: View["backupTargets"] = () =>
+    [...this.#all.backupTargets()].map((target) => withoutCredentials(target, this.#permissions.stacks));
   backupSchedule: View["backupSchedule"] = (id) => {
     const [row, { stacks }] = [this.#all.backupSchedule(id), this.#permissions];
     if (row === undefined || !isVisible(this.#permissions, "backupSchedule", row)) return undefined;

@@ -16,7 +16,9 @@ import {
 import { getServingService } from "../../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getScheduleRepository } from "./known-repositories.ts";
 import { describeAmbiguousDump, findDumpSources } from "./restore-plan.ts";
+import { formatDamageFix } from "./verification.ts";
 
 interface ProblemSubject {
   readonly about: Problem["about"];
@@ -75,7 +77,7 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
   // Suspended schedules are reported as a separate problem.
   const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
   const allowsLocal = view.backupTarget(row?.target ?? "")?.allowsLocal === true;
-  return slots.flatMap(([slot, status]) => {
+  const slotProblems = slots.flatMap(([slot, status]) => {
     const slotSubject = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
     const id = `${row?.id}/${slot}`;
     return [
@@ -85,6 +87,16 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
       ...(isSuspended ? [] : checkAge(id, status, slotSubject, now)),
     ];
   });
+  return [...slotProblems, ...(row === undefined ? [] : checkDamage(view, row, subject))];
+}
+
+function checkDamage(view: View, row: BackupSchedule, { about, name, selector }: ProblemSubject): Problem[] {
+  const [target, repository] = [row.target, getScheduleRepository(view, row) ?? ""];
+  const since = view.backupTarget(target)?.damagedRepositories?.[repository]?.at;
+  if (since === undefined) return [];
+  const title = `The backup repository of ${name} is damaged`;
+  const [cause, command] = [formatDamageFix({ target, repository }), `skein backup run ${selector}`];
+  return [{ id: `verify-failed/repository/${row.id}`, level: "error", about, title, cause, since, command }];
 }
 
 function checkFailures(

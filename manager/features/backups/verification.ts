@@ -1,12 +1,18 @@
-import { isOutOfSpace } from "../../../model/backup/job.ts";
-import { type BackupRun, getScheduleId, isUnfinished, type SlotStatus } from "../../../model/backup/run.ts";
+import { isOutOfSpace, isRepositoryDamaged, lacksRestoreSpace } from "../../../model/backup/job.ts";
+import {
+  type BackupRun,
+  getScheduleId,
+  isUnfinished,
+  type RunSubject,
+  type SlotStatus,
+} from "../../../model/backup/run.ts";
 import type { StoredBackup } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Replica } from "../../operations/replica.ts";
 
 /**
  * Returns a warning for the restore of a backup that may be unusable. The restore stays possible, because a verification
- * also fails for other reasons, such as a lack of disk space.
+ * also fails for other reasons, such as an unreachable target.
  */
 export function describeFailedVerification(
   view: View,
@@ -15,7 +21,7 @@ export function describeFailedVerification(
   available: readonly StoredBackup[],
 ): readonly string[] {
   const { failures, verifiedBackup } = view.backupSchedule(service.id)?.slots[backup.slot] ?? {};
-  if (failures?.verify === undefined) return [];
+  if (failures?.verify === undefined || lacksRestoreSpace(failures.verify.error)) return [];
   const verified = available.find(({ id }) => id === verifiedBackup?.id && !hasBecomeUnreadable(view, id));
   if (verified !== undefined && backup.time <= verified.time) return [];
   const fix =
@@ -35,8 +41,17 @@ function isReadFailure({ kind, error = "" }: BackupRun): boolean {
   return kind !== "backup" && error.startsWith("restic ") && !isOutOfSpace(error);
 }
 
-/** Whether the repository may have damaged data, which restic would reuse for a new backup without reading it. */
-export function needsReadBack(view: View, run: BackupRun): boolean {
+/** Returns the checks that a new backup needs. restic reuses stored data without reading it, even if it is damaged. */
+export function planCommitChecks(view: View, run: BackupRun): { readsBack?: true; checksRepository?: true } {
+  if (isMarkedDamaged(view, run)) return { readsBack: true, checksRepository: true };
+  return mayBeDamaged(view, run) ? { readsBack: true } : {};
+}
+
+function isMarkedDamaged(view: View, { target, repository }: RunSubject): boolean {
+  return view.backupTarget(target)?.damagedRepositories?.[repository] !== undefined;
+}
+
+function mayBeDamaged(view: View, run: BackupRun): boolean {
   const { failures, lastGoodAt = 0 } = getSlotStatus(view, run) ?? {};
   if (failures?.verify !== undefined) return true;
   return [...view.backupRuns()]
@@ -44,16 +59,22 @@ export function needsReadBack(view: View, run: BackupRun): boolean {
     .some((other) => isReadFailure(other) && (other.endedAt ?? 0) >= lastGoodAt);
 }
 
-/** Returns the fix for a backup that could not be read back. */
-export function explainReadBackFailure({ job, repository, target }: BackupRun, error: string): string | undefined {
-  if (job?.spec.kind !== "commit" || !error.startsWith("restic dump ")) return undefined;
-  return `the new backup cannot be read from the target: if the repository is damaged, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up again`;
+/** Returns the fix for a run that has failed because of damage. */
+export function explainDamage(run: BackupRun, error: string): string | undefined {
+  if (!isRepositoryDamaged(error)) return undefined;
+  const restoreFix = run.step === "restore" ? "to restore, select another backup with --backup; " : "";
+  return `the repository is damaged: ${restoreFix}${formatDamageFix(run)}`;
 }
 
-/** Returns a warning for a new backup while the cause of a failed verification may still exist. */
+export function formatDamageFix({ repository, target }: RunSubject): string {
+  return `when you no longer need to restore from it, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up all of its services again`;
+}
+
+/** Returns a warning for a new backup while the cause of an earlier failure may still exist. */
 export function describeUnverifiedBackup(view: View, run: BackupRun): string | false {
+  if (run.step !== "commit") return false;
+  if (isMarkedDamaged(view, run)) return `the repository is still damaged: ${formatDamageFix(run)}`;
   return (
-    run.step === "commit" &&
     getSlotStatus(view, run)?.failures?.verify !== undefined &&
     `the last verification failed, so run "skein backup verify ${run.service?.name}" before you rely on this backup`
   );

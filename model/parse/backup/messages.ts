@@ -205,6 +205,7 @@ const jobReport = objectSchema<JobReport>(
     repositoryWarning: truncatedString(1_000),
     directory: keepZero(directoryInfo),
     isUncached: flag,
+    isIntact: flag,
   },
   { defaults: { state: "failed" } },
 );

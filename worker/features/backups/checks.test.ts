@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { FilesReply } from "../../../model/backup/directory.ts";
 import type { RepositoryExpectation, RestoreJob, VolumesJob } from "../../../model/backup/job.ts";
+import { isRepositoryDamaged } from "../../../model/backup/job.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import { parseFilesReply } from "../../../model/parse/backup/directory.ts";
 import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";
@@ -68,12 +69,25 @@ describe("verification", () => {
       const content = readFileSync(file);
       rmSync(file);
       writeFileSync(file, Buffer.alloc(content.length));
-      expect((await node.run(job)).error).toMatch(/^restic dump /);
+      expect((await node.run(job)).error).toSatisfy(isRepositoryDamaged);
       writeFileSync(file, content);
     }
     expect(await node.list("new", "complete")).toEqual([]);
     // The second job repeats the first, as after a restart.
     expect([(await node.run(job)).state, (await node.run(job)).state]).toEqual(["complete", "complete"]);
+  });
+
+  test("finds damage in data that the new backup does not use", async () => {
+    await createBackup();
+    const files = readdirSync(`${node.repository}/data`, { recursive: true, withFileTypes: true });
+    writeFileSync(node.path("data", "rows"), "other orders");
+    const job = { kind: "commit", snapshotIds: (await backUp()).snapshotIds, readsBack: true, checksRepository: true };
+    expect(await node.run(job)).toMatchObject({ state: "complete", isIntact: true });
+    const { parentPath, name } = files.find((entry) => entry.isFile());
+    const { length } = readFileSync(`${parentPath}/${name}`);
+    rmSync(`${parentPath}/${name}`);
+    writeFileSync(`${parentPath}/${name}`, Buffer.alloc(length));
+    expect(await node.run(job)).toMatchObject({ state: "complete", isIntact: false });
   });
 
   test("fails when the repository lacks the last good backup", async () => {

@@ -271,10 +271,11 @@ export class BackupRunner {
           await requireLastBackup(job.verifies.lastBackup, repository);
           return { ...result, isUncached: true };
         }
-        case "commit":
+        case "commit": {
           if (job.readsBack === true) await repository.readBack(job.snapshotIds);
           await repository.commit(job.snapshotIds);
-          return {};
+          return job.checksRepository === true ? { isIntact: await repository.check() } : {};
+        }
         case "forget":
           await repository.forget(job.snapshotIds);
           return {};

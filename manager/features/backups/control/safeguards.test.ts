@@ -277,6 +277,30 @@ test("raises an alert until a dump command no longer prints an error", () => {
 });
 
 describe("verification", () => {
+  test.for([
+    "decrypting blob 40f6 failed: ciphertext verification failed",
+    "ignoring error for /_data/big: StreamPack: file does not exist",
+    "load <index/7305ea82e9>: invalid data returned",
+  ])("checks every backup until the whole repository is intact after %s", (cause) => {
+    const simulation = withBackup();
+    const report = (id, step, result) => {
+      simulation.stepUntil(id, step);
+      const { job } = simulation.runs.find((run) => run.id === id);
+      simulation.run({ kind: "reportBackupJob", id, jobId: job.id, report: result });
+      return { ...job.spec, error: simulation.settle().runs.find((run) => run.id === id).error };
+    };
+    const commit = (isIntact) => report(simulation.wait(hourMs).backUp(), "commit", { state: "complete", isIntact });
+    const failure = { state: "failed", error: `restic restore failed with exit code 1: ${cause}` };
+    expect(report(simulation.restore("restoreService", "w1"), "restore", failure).error).toMatch(
+      /is damaged: .*--backup.*--create-repository/,
+    );
+    for (const isIntact of [false, undefined, true]) {
+      expect(listProblems(simulation)).toEqual(["The backup repository of db is damaged"]);
+      expect(commit(isIntact)).toMatchObject({ readsBack: true, checksRepository: true });
+    }
+    expect([listProblems(simulation), commit(undefined).readsBack]).toEqual([[], undefined]);
+  });
+
   test("reads new backups back until a verification passes again", () => {
     const simulation = withBackup();
     const backUpAfterVerification = (failing) => {

@@ -9,6 +9,7 @@ import {
   isNodeOutOfSpace,
   isOutOfSpace,
   type JobReport,
+  lacksRestoreSpace,
   type RestoreJob,
   type Snapshot,
 } from "../../../../model/backup/job.ts";
@@ -28,7 +29,8 @@ import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { describeOtherWriter, findDataNode, mayStopForBackup, tooFewTasksError } from "../backup-job.ts";
 import { checkDestination } from "../restore-plan.ts";
-import { explainReadBackFailure, needsReadBack } from "../verification.ts";
+import { explainDamage, planCommitChecks } from "../verification.ts";
+import { recordDamage } from "./damage.ts";
 import { applyFindings } from "./findings.ts";
 import {
   findOperationObstacle,
@@ -74,6 +76,7 @@ export function applyJobReport(
   if (stored?.job?.id !== jobId || stored.nodeId === undefined || stored.step === "stopping") return;
   const { spec } = stored.job;
   const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
+  recordDamage(draft, run, report, context.now);
   if (report.state === "failed") failJob(draft, run, report.error ?? "the job failed", context);
   else if (report.state === "complete")
     applyOrFailRun(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
@@ -84,8 +87,9 @@ function failJob(draft: Draft, run: StartedRun, error: string, context: RunConte
   const isFull = run.kind === "backup" && isOutOfSpace(error);
   // Removing backups would not help if the node's own disk is full.
   const nodeFix = isNodeOutOfSpace(error) && `free up disk space on node ${run.hostname}`;
-  const fix = nodeFix || (isFull && formatFullTargetFix(run));
-  const explanation = fix || explainReadBackFailure(run, error) || explainInterruptedDump(draft, run, error);
+  const recoveryFix = run.kind === "recover" && lacksRestoreSpace(error) && "or select another node with --node";
+  const fix = nodeFix || recoveryFix || (isFull && formatFullTargetFix(run));
+  const explanation = fix || explainDamage(run, error) || explainInterruptedDump(draft, run, error);
   finishRun(draft, run, { ...context, error: explanation === undefined ? error : `${error}; ${explanation}` });
   // No backup may succeed until a prune has removed the expired backups and the data of the failed attempts.
   if (isFull) pruneFullTarget(draft, run, context);
@@ -241,7 +245,7 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
   assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", {
     kind: "commit",
     snapshotIds,
-    ...(needsReadBack(draft, run) && { readsBack: true }),
+    ...planCommitChecks(draft, run),
   });
 }
 

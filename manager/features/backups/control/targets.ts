@@ -75,8 +75,14 @@ function forgetRepository(draft: Draft, id: string, path: string, now: Instant):
     nodeId,
     { ...storage, repositories: storage.repositories.filter((other) => !isForgotten(other)) },
   ]);
+  // A damaged repository may still be in place, so it keeps its mark until a check passes, in whichever directory.
+  const damaged = Object.entries(target.damagedRepositories ?? {}).map(([other, damage]) => [
+    other,
+    isForgotten(other) ? { at: damage.at } : damage,
+  ]);
   draft.put("backupTarget", {
     ...target,
+    ...(damaged.length > 0 && { damagedRepositories: Object.fromEntries(damaged) }),
     nodes: Object.fromEntries(nodes),
     repositories: known.filter((other) => !isForgotten(other)),
     creatableRepositories:

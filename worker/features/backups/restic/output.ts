@@ -41,9 +41,6 @@ export function formatErrorLine(line: string): string {
 }
 
 const missingRepositoryExitCode = 10;
-/** A data file is corrupt or missing. */
-const damagePattern = /ciphertext verification failed|StreamPack: [^;]*(does not exist|no such file)/;
-const damageHint = `; the repository is damaged: to restore, select another backup with --backup; if the service's data is intact, make a new backup, and verify it; if that backup is damaged too, see "Verify backups" in the backup guide`;
 
 /** Thrown when restic exits with an error. */
 export class ResticError extends Error {
@@ -51,8 +48,7 @@ export class ResticError extends Error {
   readonly exitCode: number;
 
   constructor(command: string, exitCode: number, details: string) {
-    const hint = damagePattern.test(details) ? damageHint : "";
-    super(`restic ${command} failed with exit code ${exitCode}${details === "" ? "" : `: ${details}`}${hint}`);
+    super(`restic ${command} failed with exit code ${exitCode}${details === "" ? "" : `: ${details}`}`);
     this.exitCode = exitCode;
   }
 }

@@ -159,6 +159,17 @@ export class Repository {
     }
   }
 
+  /** Reads all data of the repository. Returns false if any of it is damaged or cannot be read. */
+  async check(): Promise<boolean> {
+    try {
+      await this.#run(["check", "--read-data", "--no-lock", "--with-cache"]);
+      return true;
+    } catch (error) {
+      if (error instanceof ResticError) return false;
+      throw error;
+    }
+  }
+
   async commit(ids: readonly string[]): Promise<void> {
     // Without snapshot IDs, `restic tag` would tag every snapshot in the repository.
     if (ids.length === 0) throw new Error("the backup has no snapshots");
