@@ -132,6 +132,8 @@ export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryW
    * use up that permission, because the repository may be lost on several nodes. The replica's next good backup clears it.
    */
   readonly mayCreateRepository?: true;
+  /** Set from a restore of the cluster state until the next good backup. */
+  readonly needsReadBack?: true;
   /** The latest failure of each kind of run. A failure is cleared when a later run of the same kind succeeds. */
   readonly failures?: Readonly<Partial<Record<RunKind, { readonly at: Instant; readonly error: string }>>>;
 }

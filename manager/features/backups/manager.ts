@@ -2,6 +2,7 @@ import type { ManagerFeature } from "../feature.ts";
 import { checkRestic } from "./api/doctor.ts";
 import { assignments } from "./assignments.ts";
 import { commands } from "./control/commands.ts";
+import { requestReadBacks } from "./control/damage.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
 import { rejectUnknownTarget } from "./control/targets.ts";
 import { createBackupController } from "./io/backup-controller.ts";
@@ -13,7 +14,10 @@ export const managerFeature: ManagerFeature = {
     rejectUnknownTarget(draft, spec, service);
     return [];
   },
-  onClusterRestore: dropUnfinishedRuns,
+  onClusterRestore(draft, now) {
+    dropUnfinishedRuns(draft, now);
+    requestReadBacks(draft);
+  },
   // Both clusters would write backups to the same repositories, and prune them.
   findWorkToSuspend: (view) => ([...view.backupTargets()].length > 0 ? { SuspendedBackups: true } : undefined),
   checkNode: checkRestic,

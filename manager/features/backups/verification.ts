@@ -52,8 +52,8 @@ function isMarkedDamaged(view: View, { target, repository }: RunSubject): boolea
 }
 
 function mayBeDamaged(view: View, run: BackupRun): boolean {
-  const { failures, lastGoodAt = 0 } = getSlotStatus(view, run) ?? {};
-  if (failures?.verify !== undefined) return true;
+  const { failures, needsReadBack, lastGoodAt = 0 } = getSlotStatus(view, run) ?? {};
+  if (failures?.verify !== undefined || needsReadBack === true) return true;
   return [...view.backupRuns()]
     .filter(({ target, repository }) => target === run.target && repository === run.repository)
     .some((other) => isReadFailure(other) && (other.endedAt ?? 0) >= lastGoodAt);

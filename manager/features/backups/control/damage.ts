@@ -22,3 +22,11 @@ export function recordDamage(draft: Draft, run: StartedRun, { error = "", isInta
     draft.put("backupTarget", { ...target, damagedRepositories: omit(before, [run.repository]) });
   }
 }
+
+/** A restored cluster state has no record of the damage that was found after its backup. */
+export function requestReadBacks(draft: Draft): void {
+  for (const schedule of [...draft.all("backupSchedule")]) {
+    const slots = Object.entries(schedule.slots).map(([slot, status]) => [slot, { ...status, needsReadBack: true }]);
+    draft.put("backupSchedule", { ...schedule, slots: Object.fromEntries(slots) });
+  }
+}

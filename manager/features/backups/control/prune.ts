@@ -130,7 +130,7 @@ export function forgetExpiredSnapshots(
     const keptAll = isManual &&
       snapshotIds.length === 0 && {
         warnings: [
-          `no backup was removed, because all are needed by ${getKeepSetting(run)} or the rules for recent, manual and verified backups`,
+          `no backup has expired, because all are kept by ${getKeepSetting(run)} or the rules for recent, manual and verified backups`,
         ],
       };
     assignJob(draft, { ...run, ...warning, ...keptAll }, "forget", { kind: "forget", snapshotIds });

@@ -133,7 +133,14 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   const isGoodBackup = error === undefined && kind === "backup";
   const status: SlotStatus = {
     ...(isGoodBackup
-      ? omit(before, ["outsideData", "repositoryWarning", "localWarning", "hasDumpError", "mayCreateRepository"])
+      ? omit(before, [
+          "outsideData",
+          "repositoryWarning",
+          "localWarning",
+          "hasDumpError",
+          "mayCreateRepository",
+          "needsReadBack",
+        ])
       : before),
     failures,
     ...(isGoodBackup && { lastGoodAt: startedAt }),

@@ -12,6 +12,8 @@ import { findProblems } from "../../../api/overview/problem.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { getRepositoryExpectation } from "../known-repositories.ts";
+import { managerFeature } from "../manager.ts";
+import { planCommitChecks } from "../verification.ts";
 import { advanceBackups } from "./advance.ts";
 import { applyFindings } from "./findings.ts";
 import { queuePruning } from "./prune.ts";
@@ -280,6 +282,7 @@ describe("verification", () => {
   test.for([
     "decrypting blob 40f6 failed: ciphertext verification failed",
     "ignoring error for /_data/big: StreamPack: file does not exist",
+    "packs from index missing in repo",
     "load <index/7305ea82e9>: invalid data returned",
   ])("checks every backup until the whole repository is intact after %s", (cause) => {
     const simulation = withBackup();
@@ -299,6 +302,15 @@ describe("verification", () => {
       expect(commit(isIntact)).toMatchObject({ readsBack: true, checksRepository: true });
     }
     expect([listProblems(simulation), commit(undefined).readsBack]).toEqual([[], undefined]);
+  });
+
+  test("reads the first backup back after a restore of the cluster state", () => {
+    const simulation = withBackup();
+    const run = { ...simulation.runs[0], slot: 1 };
+    const draft = createDraft(simulation.state);
+    expect(planCommitChecks(draft, run)).toEqual({});
+    managerFeature.onClusterRestore(draft, simulation.leader.now);
+    expect(planCommitChecks(draft, run)).toEqual({ readsBack: true });
   });
 
   test("reads new backups back until a verification passes again", () => {
