@@ -116,7 +116,7 @@ test("removes nodes, but refuses to remove a node that has volume data", async (
 test("encrypts a cluster whose nodes use public addresses", async () => {
   for (const [index, host] of ["m1", "w1"].entries()) {
     await lab.sh(host, `ip address add 203.0.113.${index + 1}/24 dev eth0`);
-    await lab.sh(host, "mkdir -p /dev/net && mknod /dev/net/tun c 10 200");
+    await lab.sh(host, "[ -c /dev/net/tun ] || { mkdir -p /dev/net && mknod /dev/net/tun c 10 200; }");
   }
   const line = "init --name public --subnet 203.0.113.0/24 root@m1 bob@w1";
   expect(await expectSuccess(line)).toContain("encrypted with WireGuard");
