@@ -197,3 +197,29 @@ test("keeps a waiting task's advice current when the only node that matches its 
   ];
   expect(await replay(history)).toBeUndefined();
 });
+
+test("starts a replica on its rejoined host while another replica still waits for its node", async () => {
+  const lines = [
+    "join w1",
+    "join w2",
+    "join w3",
+    "admin push shop_shards",
+    "admin create shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=2 skein.min-available=1 skein.backup.to=offsite",
+    "admin backup shop_shards",
+    "work",
+    "admin move shop_shards 1 w2",
+    "ci restore shop_shards 3 w2",
+    "ci verify shop_shards 2 w1",
+    "work",
+    "kill w1",
+    "kill w2",
+    "ci deploy shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=2 skein.backup.to=offsite release=true",
+    "admin verify shop_shards 1 m1",
+    "admin deploy shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=2 skein.min-available=1 skein.backup.to=offsite constraint=node.hostname!=w2",
+    "ci deploy shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=2 skein.backup.to=offsite dump check release=false",
+    "ci run shop_shards",
+    "remove w1",
+    "heal",
+  ];
+  expect(await findViolation(lines, { fullReconcileMaxTasks: 0, rehearse: true, hasStorage: true })).toBe(undefined);
+});

@@ -30,6 +30,7 @@ export class PendingQueue {
    */
   readonly #tasksWithoutAddress = new Map<TaskId, WaitingTask>();
   #dequeuedGroups: WaitingGroup[] = [];
+  #hasLateTask = false;
 
   /** Call when a task is created, updated or deleted. `undefined` means that the task does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
@@ -138,6 +139,13 @@ export class PendingQueue {
     this.#dequeuedGroups = [];
   }
 
+  /** Returns true once if a task was pinned to a node after the round had already dequeued the task's new group. */
+  takeLateTask(): boolean {
+    const hasLateTask = this.#hasLateTask;
+    this.#hasLateTask = false;
+    return hasLateTask;
+  }
+
   #add(task: Task, waitReason: WaitReason): void {
     if (waitReason === "address") {
       this.#tasksWithoutAddress.set(task.id, getWaitingTask(task));
@@ -153,6 +161,7 @@ export class PendingQueue {
     const preassigned = this.#preassignedByNode.get(task.nodeId);
     if (preassigned === undefined) this.#preassignedByNode.set(task.nodeId, new Map([[task.id, group]]));
     else preassigned.set(task.id, group);
+    if (group.isBeingPlaced) this.#hasLateTask = true;
     this.#requeuePreassigned(task.nodeId);
   }
 

@@ -45,7 +45,7 @@ export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
   do {
     if (!placeRound(draft, cycle)) return false;
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
-  } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()));
+  } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()) || clusterIndex.queue.takeLateTask());
   return true;
 }
 
