@@ -265,6 +265,26 @@ describe("the deployer's other actions", () => {
     await waitForResponse(shop.port, "welcome second-password");
   });
 
+  test("runs a command in a console", async () => {
+    await deployer.show("/services/shop_db");
+    await deployer.open("Console");
+    await deployer.field("Command").fill("sh -c 'exit 7'");
+    await deployer.press("Run");
+    await deployer.page.locator(".shell").getByText("exited with code 7").first().waitFor();
+    await waitForContainers("shop_db", 1);
+  });
+
+  test("restarts, stops and starts the stack", async () => {
+    await deployer.show("/stacks/shop");
+    const before = await waitForContainers("shop_web", 2);
+    await deployer.confirmAction("Restart", "skein stack restart shop");
+    await waitForReplacement("shop_web", before);
+    await deployer.confirmAction("Stop", "skein stack stop shop");
+    for (const service of ["shop_web", "shop_db"]) await waitForContainers(service, 0);
+    await deployer.confirmAction("Start", "skein stack start shop");
+    await waitForResponse(shop.port, "welcome second-password");
+  });
+
   test("rolls back to the first revision", async () => {
     const before = await listContainers("shop_web");
     await deployer.show("/services/shop_web/history");
