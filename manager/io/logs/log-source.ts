@@ -147,7 +147,9 @@ export class LogReader {
       call.pause();
       source.resume = () => {
         source.resume = () => undefined;
-        call.resume();
+        // The task's lines have only moved to the client's buffer, which may be full too.
+        if (this.records.weight > maxBufferBytes) this.#pausedCalls.add(call);
+        else call.resume();
       };
       return;
     }
