@@ -1,5 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
@@ -17,8 +18,11 @@ export interface RelayPort {
   readonly mint: () => string;
 }
 
-/** The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. */
-const maxBufferBytes = 4 * 1024 * 1024;
+/**
+ * The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. In a larger buffer,
+ * the lines would survive minor garbage collections and make the heap grow.
+ */
+const maxBufferBytes = 512 * 1024;
 /** The estimated size of a log record in bytes, excluding its text. */
 const recordOverheadBytes = 400;
 
@@ -140,6 +144,7 @@ export class LogReader {
 
   pushLine({ id: taskId, serviceId, nodeId }: LogTask, line: TimestampedLogLine): void {
     this.records.push({ kind: "line", nodeId, serviceId, taskId, ...line });
+    countStreamedBytes(recordOverheadBytes + line.text.length);
   }
 
   pauseIfFull(source: LogSource, call: { pause(): unknown; resume(): unknown }): void {
