@@ -144,7 +144,8 @@ export class LogReader {
 
   pushLine({ id: taskId, serviceId, nodeId }: LogTask, line: TimestampedLogLine): void {
     this.records.push({ kind: "line", nodeId, serviceId, taskId, ...line });
-    countStreamedBytes(recordOverheadBytes + line.text.length);
+    // The text is copied about four times between the two sockets.
+    countStreamedBytes(recordOverheadBytes + 4 * line.text.length);
   }
 
   pauseIfFull(source: LogSource, call: { pause(): unknown; resume(): unknown }): void {

@@ -2,6 +2,7 @@ import * as grpc from "@grpc/grpc-js";
 import { getErrorMessage } from "../../../base/error.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { createTextMatcher } from "../../../base/io/text-matcher.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
@@ -103,6 +104,7 @@ class ChunkWriter {
       text,
     }));
     const chunk = { lines, error, ...(this.#id !== undefined && { id: this.#id }) };
+    countStreamedBytes(4 * this.#bytes); // The text is copied about four times between the two sockets.
     this.#id = undefined;
     this.#lines = [];
     this.#bytes = 0;
