@@ -284,10 +284,11 @@ export class Executor {
     }
   }
 
-  #requireHostPorts(record: TaskRecord): Promise<void> {
+  async #requireHostPorts(record: TaskRecord): Promise<void> {
+    if (!record.item().ports.some(({ PublishMode }) => PublishMode === "host")) return;
     const { actions, clock } = this.#options;
     const others = [...this.#records.values()].map(({ context }) => context);
-    return actions.requireFreePorts(record.item(), listNewHostPorts(record.item(), others, clock.now()));
+    await actions.requireFreePorts(record.item(), listNewHostPorts(record.item(), others, clock.now()));
   }
 
   async #handleFailure(record: TaskRecord, action: EngineAction, error: unknown): Promise<void> {

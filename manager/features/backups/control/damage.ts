@@ -11,7 +11,7 @@ import type { StartedRun } from "./start-run.ts";
  */
 export function recordDamage(draft: Draft, run: StartedRun, { error = "", isIntact }: JobReport, now: Instant): void {
   const target = draft.backupTarget(run.target);
-  if (target === undefined) return;
+  if (target === undefined || (error === "" && isIntact !== true)) return;
   const { damagedRepositories: before = {} } = target;
   const damage = before[run.repository];
   const directoryId = (run.directory ?? getStorageByNode(draft, run.target)[run.nodeId]?.directory)?.id;

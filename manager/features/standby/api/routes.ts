@@ -6,6 +6,7 @@ import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
+import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
@@ -24,7 +25,7 @@ async function listStandbys(manager: ManagerBackend, { query, signal }: Call): P
   const view = manager.view();
   const name = query.get("service") ?? "";
   const services = name === "" ? listVisibleServices(view) : [findService(view, name)];
-  const checksHosts = query.get("check") === "true";
+  const checksHosts = parseLenientBoolean(query, "check");
   const statuses = services.flatMap((service) =>
     describeStandbys(view, service, manager.now()).map(async (status) => {
       const { Slot: slot, Target, Copy } = status;
