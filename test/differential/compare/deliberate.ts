@@ -100,6 +100,18 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     },
   },
   {
+    subject: "The last tasks of a network on a node, when they stop at the same time",
+    swarm: "sometimes `failed`, with `error while removing network`",
+    skein: "`shutdown`",
+    reason: "Removing an unused network is not part of stopping a task.",
+    matches: ({ path, skein, swarm }) =>
+      /^task \S+: history$/.test(path) &&
+      swarm?.replace(
+        /failed\/shutdown \(error while removing network: unknown network [^)]+\)/g,
+        "shutdown/shutdown",
+      ) === skein,
+  },
+  {
     subject: "DNS query for a name that exists on several of the client's networks",
     swarm: "answered from the first network in alphabetical order",
     skein: "answered from the network of `eth0` first",

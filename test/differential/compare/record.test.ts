@@ -102,7 +102,7 @@ describe("the comparison", () => {
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("process") })).toHaveLength(1);
   });
 
-  describe("of a task that was replaced after a constraint change", () => {
+  describe("of a task that was replaced by an update", () => {
     const withReplacedTask = (side: Observation, Status: Task["Status"]): Observation => {
       const { tasks } = side.snapshot;
       const earlier = { ID: "r".repeat(25), CreatedAt: "2025-01-01T00:00:00Z", DesiredState: "shutdown", Status };
@@ -121,6 +121,12 @@ describe("the comparison", () => {
 
     test("accepts that Swarm's constraint enforcer rejected the task before the update stopped it", () => {
       expect(findPaths(shutDown, { State: "rejected", Err: "assigned node no longer meets constraints" })).toEqual([]);
+    });
+
+    test("accepts a race to remove the task's network in Swarm, but not in Skein", () => {
+      const failed = { State: "failed", Err: "error while removing network: unknown network s1-net id s1-net" };
+      expect(findPaths(shutDown, failed)).toEqual([]);
+      expect(findPaths(failed, shutDown)).toEqual(["task s1-web.1: history"]);
     });
 
     test("reports a rejection for any other reason", () => {
