@@ -5,6 +5,7 @@ import { readContextEndpoint } from "../api/docker-context.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { parseSshAddress, skeinSocket } from "../ssh/address.ts";
+import { findDockerWarning } from "./docker-support.ts";
 import {
   hasContext,
   listContextNames,
@@ -105,9 +106,12 @@ export const use = command({
   ],
   flags: {},
   arguments: { min: 1, max: 1 },
-  run: async ({ environment, terminal }, _values, [name = ""]) => {
+  run: async (context, _values, [name = ""]) => {
+    const { environment, terminal } = context;
+    const dockerWarning = await findDockerWarning(context, name);
     useContext(name, environment);
     terminal.printLine(name);
+    if (dockerWarning !== undefined) terminal.warn(dockerWarning);
     const overridingVariable = ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT"].find(
       (variable) => environment[variable],
     );

@@ -1,6 +1,7 @@
 import { CliError } from "../../client/error.ts";
 import { parseKeyValues } from "../../client/text/strings.ts";
 import { type Context, command } from "../command.ts";
+import { findDockerWarning } from "../context/docker-support.ts";
 import { hasContext, readSshContext, useContext, writeSshContext } from "../context/store.ts";
 import { formatFindings } from "../doctor.ts";
 import { boolFlag, type FlagValues, stringFlag, stringListFlag, uintFlag } from "../flag.ts";
@@ -124,7 +125,10 @@ async function join(
         writeSshContext(contextName, all, environment);
         if (request.cluster === undefined) useContext(contextName, environment);
         const targets = [...new Set(all.map(formatSshTarget))].join(", ");
-        session.log(`The current context "${contextName}" connects skein and docker to ${targets}`);
+        const dockerWarning = await findDockerWarning(context, contextName);
+        const clients = dockerWarning === undefined ? "skein and docker" : "skein";
+        session.log(`The current context "${contextName}" connects ${clients} to ${targets}`);
+        if (dockerWarning !== undefined) context.terminal.warn(dockerWarning);
       }
       session.log("Running skein doctor");
       return runDoctor(cluster);

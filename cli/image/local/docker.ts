@@ -73,9 +73,12 @@ export class LocalDocker {
   }
 
   async isRunning(): Promise<boolean> {
-    const signal = AbortSignal.any([this.#context.signal, AbortSignal.timeout(shortCommandTimeoutMs)]);
-    const result = await this.#spawn(["version"], "pipe", { signal }).catch(() => undefined);
-    return result?.exitCode === 0;
+    return (await this.#probe(["version"])) !== undefined;
+  }
+
+  /** Returns undefined if `docker` is not installed, or is another program such as Podman. */
+  async readCliVersion(): Promise<string | undefined> {
+    return (await this.#probe(["--version"]))?.match(/^Docker version (\d[\d.]*)/)?.[1];
   }
 
   /** Whether the address belongs to skeind. False if the daemon does not respond. */
@@ -94,6 +97,13 @@ export class LocalDocker {
     // The legacy builder writes colours and carriage returns even to a pipe.
     const onOutput = (text: string): void => terminal.warn(stripVTControlCharacters(text).replaceAll(/\r+\n?/g, "\n"));
     return (await this.#spawn(args, stdio, { ...options, onOutput })).exitCode;
+  }
+
+  /** Returns the output of a short command, or undefined if the command fails or times out. */
+  async #probe(args: readonly string[]): Promise<string | undefined> {
+    const signal = AbortSignal.any([this.#context.signal, AbortSignal.timeout(shortCommandTimeoutMs)]);
+    const result = await this.#spawn(args, "pipe", { signal }).catch(() => undefined);
+    return result?.exitCode === 0 ? result.stdout : undefined;
   }
 
   async #run(args: readonly string[], operation: string, output: number | "pipe" = "pipe"): Promise<string> {
