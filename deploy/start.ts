@@ -43,7 +43,7 @@ function formatNextSteps(lab: Lab, page: string): string {
     ...addresses,
     "",
     "Request it from outside the cluster, using the `client` host:",
-    `  npm run lab -- exec client -- curl -s http://${first.address}:${publishedPort}`,
+    `  npm run lab -- exec client -- wget -qO- http://${first.address}:${publishedPort}`,
     ...page
       .trimEnd()
       .split("\n")
