@@ -1,3 +1,4 @@
+import { setUpDockerCli } from "../deploy/setup/docker-cli.ts";
 import { requirements } from "../deploy/setup/requirements.ts";
 import { setUp } from "../deploy/setup/setup.ts";
 import { createStepPrinter } from "../deploy/tools/steps.ts";
@@ -34,4 +35,5 @@ const forLong = process.argv.includes("long")
   ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ...forDatabases]
   : [];
 await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
+await setUpDockerCli();
 console.log("all requirements are installed");

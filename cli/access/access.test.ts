@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { Node } from "../../model/node/node.ts";
-import { docker } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 import { RemoteApiServer } from "./test/remote.ts";
 

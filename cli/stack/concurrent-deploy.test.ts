@@ -2,7 +2,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { Cluster, docker } from "../test/cluster.ts";
+import { docker } from "../../deploy/setup/docker-cli.ts";
+import { Cluster } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 
 /* Runs concurrent commands on one stack, as two CI jobs would. */

@@ -2,7 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { Cluster, docker } from "../test/cluster.ts";
+import { docker } from "../../deploy/setup/docker-cli.ts";
+import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
 /* Tests redeploying a stack against the real API and planner. */

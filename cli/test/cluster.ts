@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
@@ -10,8 +11,6 @@ import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Outcome } from "./session.ts";
-
-export const docker = "/usr/local/bin/docker";
 
 /** The real API on top of an in-memory leader, so that state persists between commands. */
 export class Cluster {

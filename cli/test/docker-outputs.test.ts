@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
 import { getLoggingTaskId, type Row } from "./stub-state.ts";
@@ -14,7 +15,6 @@ import { getLoggingTaskId, type Row } from "./stub-state.ts";
 
 const file = new URL("./docker-outputs.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
-const docker = "/usr/local/bin/docker";
 // The cast is safe, because this test writes the file.
 const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, string>;
 

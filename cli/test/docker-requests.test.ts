@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { type Flags, parseFlags } from "../flag.ts";
 import { createFlags, updateFlags } from "../service/spec/flags.ts";
 import { type CommandLine, commandLines } from "./command-lines.ts";
@@ -15,7 +16,6 @@ import { type RecordedRequest, type Stub, startStub } from "./stub.ts";
 
 const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
-const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);
 // The cast is safe, because this test writes the file.
 const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>;

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { dockerCliDirectory } from "../setup/docker-cli.ts";
 import { until } from "../tools/until.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
@@ -76,7 +77,7 @@ function buildEnvironment(host: HostPlan): readonly string[] {
   });
   const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   const engine = host.engineDirectory === undefined ? "" : `${host.engineDirectory}:`;
-  const path = `/run/bin:${dirname(process.execPath)}:${repositoryRoot}/node_modules/.bin:${engine}${systemPath}:/run/busybox`;
+  const path = `/run/bin:${dirname(process.execPath)}:${repositoryRoot}/node_modules/.bin:${engine}${dockerCliDirectory}:${systemPath}:/run/busybox`;
   return [
     ...inheritedVariables,
     `PATH=${path}`,

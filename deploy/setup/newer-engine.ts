@@ -14,8 +14,6 @@ import { attempt, CommandError, run } from "../tools/command.ts";
 /** Debian 13 has Docker Engine 26, and Debian unstable has 28 or newer. */
 type DebianSuite = "trixie" | "sid";
 
-const packages = ["docker.io", "containerd"];
-
 /** The directory that `downloadContainerdEngine` fills. */
 export const containerdEngineDirectory = getEngineDirectory(cacheDirectory, "sid");
 
@@ -26,17 +24,28 @@ export const containerdEngineDirectory = getEngineDirectory(cacheDirectory, "sid
  */
 export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = getEngineDirectory(cache, suite);
-  if (existsSync(directory)) return directory;
+  if (!existsSync(directory)) await downloadBinaries(directory, suite, ["docker.io", "containerd"]);
+  return directory;
+}
+
+/** Creates a directory with the binaries of Debian packages, without installing the packages. */
+export async function downloadBinaries(
+  directory: string,
+  suite: DebianSuite,
+  packages: readonly string[],
+): Promise<void> {
   const workDirectory = `${directory}.part`;
   rmSync(workDirectory, { recursive: true, force: true });
   try {
-    await download(workDirectory, suite);
+    await download(workDirectory, suite, packages);
     const programs = `${workDirectory}/programs`;
     mkdirSync(programs);
     for (const file of readdirSync(workDirectory).filter((name) => name.endsWith(".deb"))) {
       await run(["dpkg-deb", "--extract", `${workDirectory}/${file}`, `${workDirectory}/unpacked`]);
     }
-    for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`])
+    for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`].filter(
+      existsSync,
+    ))
       copyBinaries(directory, programs);
     // Rename the directory to its final name only when it is complete. The next run uses the directory without
     // validating it.
@@ -44,7 +53,6 @@ export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianS
   } finally {
     rmSync(workDirectory, { recursive: true, force: true });
   }
-  return directory;
 }
 
 /** Like `downloadNewerEngine`, but with Debian unstable's engine and a daemon.json that selects the containerd image store. */
@@ -59,7 +67,7 @@ function getEngineDirectory(cache: string, suite: DebianSuite): string {
   return `${cache}/engine-${suite}-${process.arch}`;
 }
 
-async function download(workDirectory: string, suite: DebianSuite): Promise<void> {
+async function download(workDirectory: string, suite: DebianSuite, packages: readonly string[]): Promise<void> {
   for (const directory of ["lists/partial", "cache/archives/partial", "parts"]) {
     mkdirSync(`${workDirectory}/${directory}`, { recursive: true });
   }
@@ -80,7 +88,7 @@ async function detectMirror(suite: DebianSuite): Promise<string> {
   const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
   const found = findDebianMirror(stdout.split("\n"));
   if (found !== undefined) return found;
-  throw new Error(`failed to download the engine from Debian ${suite}: no Debian mirror is configured in apt`);
+  throw new Error(`failed to download Docker from Debian ${suite}: no Debian mirror is configured in apt`);
 }
 
 /** Returns the first URL of a main Debian mirror, skipping security and third-party repositories. */

@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { busyboxDigest } from "./test/fake-engine.ts";
 import { sample } from "./test/fake-manager.ts";
@@ -13,7 +14,6 @@ import { sample } from "./test/fake-manager.ts";
  * also check the requests that it sends.
  */
 
-const docker = "/usr/local/bin/docker";
 const isDockerInstalled = existsSync(docker);
 if (!isDockerInstalled) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
 

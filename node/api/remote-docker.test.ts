@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { type ClientFiles, RemoteEndpoint } from "./test/remote-endpoint.ts";
 
 /* Runs the stock docker CLI against the API over TLS, as a remote client would. */
 
-const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);
 if (!hasDocker) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
 

@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { docker } from "../../cli/test/cluster.ts";
 import { findUnknownVariables, parseFlags } from "../../daemon/flags.ts";
 import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
+import { docker } from "../../deploy/setup/docker-cli.ts";
 import { ScenarioRunner as Scenario } from "../../manager/plan/scenario/runner.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { openTlsRequest } from "../../node/api/test/remote-endpoint.ts";

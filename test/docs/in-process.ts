@@ -4,6 +4,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname } from "node:path";
+import { dockerCliDirectory } from "../../deploy/setup/docker-cli.ts";
 import { attempt } from "../../deploy/tools/command.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
 import { apiLabel } from "../../model/node/node.ts";
@@ -73,7 +74,7 @@ export class ExampleCluster {
     writeFileSync(`${directory}/bin/ssh`, fakeSsh, { mode: 0o755 });
     symlinkSync(`${root}/deploy`, `${directory}/deploy`);
     const variables = {
-      PATH: `${directory}/bin:${root}/bin:${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`,
+      PATH: `${directory}/bin:${root}/bin:${dirname(process.execPath)}:${dockerCliDirectory}:/usr/local/bin:/usr/bin:/bin`,
       HOME: directory,
       NODE_COMPILE_CACHE: `${root}/.cache/docs-examples`,
       DOCKER_HOST: `unix://${this.machine("m1").socket}`,

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { dockerCliDirectory } from "../../deploy/setup/docker-cli.ts";
 import { collectReports, type Reports } from "./reports.ts";
 
 /** One command of a test run, and one line of its summary. */
@@ -59,7 +60,7 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
   const [program = "", ...args] = step.command;
   const child = spawn(program, args, {
     cwd: root,
-    env: { NODE_COMPILE_CACHE: compileCache, ...env, ...step.env },
+    env: { NODE_COMPILE_CACHE: compileCache, ...env, PATH: `${dockerCliDirectory}:${env["PATH"]}`, ...step.env },
     stdio: isOutputShared ? ["ignore", "pipe", "pipe"] : "inherit",
   });
   for (const input of [child.stdout, child.stderr]) {

@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker } from "../../../cli/test/cluster.ts";
 import { type Outcome, skein } from "../../../cli/test/session.ts";
+import { docker } from "../../../deploy/setup/docker-cli.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 import { startSwarm, trustRoot } from "../harness/rotation.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { docker } from "../../../cli/test/cluster.ts";
+import { docker } from "../../../deploy/setup/docker-cli.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 

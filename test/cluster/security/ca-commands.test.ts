@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { docker } from "../../../deploy/setup/docker-cli.ts";
 import { createRoot } from "../../../manager/ca/io/certificate.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
@@ -12,7 +13,6 @@ import { startSwarm, usesRoot } from "../harness/rotation.ts";
 
 /* Runs CLI commands against a swarm of real nodes that rotate their certificates. */
 
-const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);
 if (!hasDocker) console.error(`NOT RUN: the test with the docker CLI, because ${docker} is not there`);
 

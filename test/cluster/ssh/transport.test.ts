@@ -9,8 +9,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFin
 import { setUpImageTest } from "../../../cli/image/test/setup.ts";
 import { TestSshServer } from "../../../cli/ssh/test/server.ts";
 import { SshTransport } from "../../../cli/ssh/transport.ts";
-import { docker } from "../../../cli/test/cluster.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { docker } from "../../../deploy/setup/docker-cli.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 

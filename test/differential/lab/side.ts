@@ -1,5 +1,6 @@
 import { Agent, request } from "undici";
 import type { HostPlan } from "../../../deploy/lab/plan.ts";
+import { dockerCliDirectory } from "../../../deploy/setup/docker-cli.ts";
 import { attempt, CommandError, type Output } from "../../../deploy/tools/command.ts";
 import { environment } from "../../e2e/harness/cluster.ts";
 import { type Role, variables } from "../generator/scenario.ts";
@@ -34,7 +35,11 @@ export class Side {
 
   /** Runs a shell command with the node's DOCKER_HOST. The exit code is 124 after a timeout. */
   run(node: Role, line: string): Promise<Output> {
-    const env = { ...environment(this.#getSocket(node)), ...variables, PATH: `/usr/local/bin:${process.env["PATH"]}` };
+    const env = {
+      ...environment(this.#getSocket(node)),
+      ...variables,
+      PATH: `${dockerCliDirectory}:${process.env["PATH"]}`,
+    };
     return attempt(["timeout", String(commandTimeoutSeconds), "sh", "-c", line], { env });
   }
 

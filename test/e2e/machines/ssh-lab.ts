@@ -7,6 +7,7 @@ import { Lab } from "../../../deploy/lab/lab.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, planHosts, repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { findInitProcesses, labMarkerVariable, readProcesses } from "../../../deploy/lab/processes.ts";
 import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay } from "../../../deploy/lab/underlay.ts";
+import { dockerCliDirectory } from "../../../deploy/setup/docker-cli.ts";
 import { installPackages } from "../../../deploy/setup/packages.ts";
 import { attempt, CommandError, type Output, run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -172,7 +173,7 @@ echo 'bob ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/bob`;
     if (host === "client") {
       const environment = [
         `HOME=${this.home}`,
-        `PATH=${this.home}/bin:${repositoryRoot}/bin:${dirname(process.execPath)}:${path}`,
+        `PATH=${this.home}/bin:${repositoryRoot}/bin:${dirname(process.execPath)}:${dockerCliDirectory}:${path}`,
         `${labMarkerVariable}=${this.#lab}/client`,
       ];
       return ["nsenter", `--net=/run/netns/${this.plan(host).netns}`, "env", "-i", "-C", this.home, ...environment];
