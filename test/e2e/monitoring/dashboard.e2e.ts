@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../../dashboard/ui/test/browser.ts";
 import { DashboardUser } from "../../../dashboard/ui/test/user.ts";
 import {
@@ -27,6 +27,7 @@ let user: DashboardUser;
 /** The initial leader, which is killed later. */
 let lost: string;
 const problems: string[] = [];
+const failedRequests: string[] = [];
 
 beforeAll(async () => {
   await waitUntilHealthy();
@@ -47,7 +48,14 @@ beforeAll(async () => {
   user = new DashboardUser(page);
   page.setDefaultTimeout(180_000);
   page.on("pageerror", (error) => problems.push(error.message));
+  page.on("requestfailed", (request) => failedRequests.push(`${request.url()}: ${request.failure()?.errorText}`));
   await page.goto(link);
+});
+// A timeout names only the missing element, so also print what the page showed instead.
+afterEach(async ({ task }) => {
+  const requests = failedRequests.splice(0);
+  if (task.result?.state !== "fail") return;
+  console.error([page.url(), await page.locator("body").innerText(), ...problems, ...requests].join("\n"));
 });
 afterAll(async () => {
   await browser?.close();
