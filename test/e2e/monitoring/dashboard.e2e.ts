@@ -55,7 +55,7 @@ beforeAll(async () => {
 afterEach(async ({ task }) => {
   const requests = failedRequests.splice(0);
   if (task.result?.state !== "fail") return;
-  console.error([page.url(), await page.locator("body").innerText(), ...problems, ...requests].join("\n"));
+  console.error([page.url(), await page.locator("body").ariaSnapshot(), ...problems, ...requests].join("\n"));
 });
 afterAll(async () => {
   await browser?.close();
