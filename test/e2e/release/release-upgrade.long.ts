@@ -49,7 +49,9 @@ async function expectUpgradeUnderLoad(cluster: ReleaseCluster): Promise<void> {
   expect(output.match(/: installing/g)).toHaveLength(4);
   const report = JSON.parse(load.output.trim());
   console.log(`${report.answered} requests`);
-  expect(report).toMatchObject({ failures: [], uncounted: 0 });
+  // The task history distinguishes a fault of the upgrade from health checks that time out on an overloaded host.
+  const tasks = await cluster.sh("m1", "skein stack ps --no-trunc counter");
+  expect(report, `${output}\n${tasks}`).toMatchObject({ failures: [], uncounted: 0 });
   expect(report.answered).toBeGreaterThan(100);
   expect(await listContainers(cluster)).toEqual(containers);
   // None of the earlier builds has this command.
