@@ -108,9 +108,9 @@ export const use = command({
   arguments: { min: 1, max: 1 },
   run: async (context, _values, [name = ""]) => {
     const { environment, terminal } = context;
-    const dockerWarning = await findDockerWarning(context, name);
     useContext(name, environment);
     terminal.printLine(name);
+    const dockerWarning = await findDockerWarning(context, name);
     if (dockerWarning !== undefined) terminal.warn(dockerWarning);
     const overridingVariable = ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT"].find(
       (variable) => environment[variable],

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { getContextDirectory } from "../api/docker-context.ts";
 import { setUpImageTest } from "../image/test/setup.ts";
 
 async function selectContext(name, versionOutput) {
@@ -10,6 +11,15 @@ async function selectContext(name, versionOutput) {
   if (versionOutput) writeFileSync(join(PATH, "docker"), `#!/bin/sh\necho '${versionOutput}'\n`, { mode: 0o755 });
   const environment = { PATH, DOCKER_CONFIG: directory, DOCKER_HOST: "", SKEIN_HOST: "" };
   await run(["context", "create", "shop", "m1.test"], { environment });
+  for (const [Name, Host] of [
+    ["colima", `unix://${directory}/colima.sock`],
+    ["slash", "ssh://m1.test/"],
+  ]) {
+    const meta = getContextDirectory(Name, "meta", environment);
+    mkdirSync(meta, { recursive: true });
+    writeFileSync(join(meta, "meta.json"), JSON.stringify({ Name, Endpoints: { docker: { Host } } }));
+  }
+  await run(["context", "use", "colima"], { environment });
   return run(["context", "use", name], { environment });
 }
 
@@ -18,6 +28,10 @@ test.each(["20.10.24", "23.0.6"])("warns that docker %s cannot use an SSH contex
     exitCode: 0,
     stderr: expect.stringContaining(`docker ${version} cannot use the context "shop"`),
   });
+});
+
+test.each(["shop", "slash"])("suggests the previous local context after selecting %s", async (name) => {
+  expect((await selectContext(name, "Docker version 20.10.24")).stderr).toContain("`skein context use colima`");
 });
 
 test.each([

@@ -1,6 +1,7 @@
+import { readContextEndpoint } from "../api/docker-context.ts";
 import type { Context } from "../command.ts";
 import { LocalDocker } from "../image/local/docker.ts";
-import { readSshContext } from "./store.ts";
+import { readLocalContextName } from "./store.ts";
 
 /** The first major version of the docker CLI that accepts a socket path in an SSH URL (docker/cli#4073). */
 const socketPathVersion = 24;
@@ -15,16 +16,17 @@ export async function findDockerWarning(context: Context, name: string): Promise
   const { PATH, HOME } = context.environment;
   const version = await new LocalDocker(context, { PATH, HOME, DOCKER_HOST: "unix:///dev/null" }).readCliVersion();
   if (version === undefined || Number.parseInt(version, 10) >= socketPathVersion) return undefined;
+  const local = readLocalContextName(context.environment) ?? "default";
   return (
     `WARNING: docker ${version} cannot use the context "${name}", so docker commands fail while it is selected. ` +
     `Upgrade the docker CLI to version ${socketPathVersion} or later. ` +
-    "To use your local engine until then, run `docker --context default COMMAND` or `skein context use default`.\n"
+    `To use your local engine until then, run \`docker --context ${local} COMMAND\` or \`skein context use ${local}\`.\n`
   );
 }
 
 function hasSocketPath(name: string, environment: Context["environment"]): boolean {
   try {
-    return readSshContext(name, environment)?.[0]?.socket !== undefined;
+    return /^ssh:\/\/[^/]*\//.test(readContextEndpoint(name, environment).host);
   } catch {
     return false; // A context that skein cannot read may still be selected for the docker CLI.
   }
