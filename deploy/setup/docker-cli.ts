@@ -3,6 +3,7 @@ import { getErrorMessage } from "../../base/error.ts";
 import { cacheDirectory } from "../images/cache.ts";
 import { attempt } from "../tools/command.ts";
 import { downloadBinaries } from "./newer-engine.ts";
+import { findOnPath } from "./setup.ts";
 
 /** The tests compare Skein with recordings of this major version, and use flags that Debian 12's CLI lacks. */
 const minimumVersion = 28;
@@ -19,7 +20,7 @@ export const docker = existsSync(`${dockerCliDirectory}/docker`)
 export async function setUpDockerCli(directory = dockerCliDirectory): Promise<void> {
   if (await isRecent(`${directory}/docker`)) return;
   rmSync(directory, { recursive: true, force: true });
-  const installed = (await attempt(["sh", "-c", "command -v docker"])).stdout.trim();
+  const installed = await findOnPath("docker");
   if (await isRecent(installed)) {
     mkdirSync(directory, { recursive: true });
     symlinkSync(installed, `${directory}/docker`);

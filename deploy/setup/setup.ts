@@ -77,7 +77,7 @@ async function checkBusybox(): Promise<Requirement | undefined> {
   return path === "" || isDynamicallyLinked ? requirements.busybox : undefined;
 }
 
-async function findOnPath(name: string): Promise<string> {
+export async function findOnPath(name: string): Promise<string> {
   return (await attempt(["sh", "-c", 'command -v "$0"', name])).stdout.trim();
 }
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { realClock } from "../../../base/io/real.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
-import { dockerCliDirectory } from "../../../deploy/setup/docker-cli.ts";
+import { docker as dockerCli } from "../../../deploy/setup/docker-cli.ts";
 import { attempt, type Output, run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -233,10 +233,7 @@ export function unlock(host: string, key: string): Promise<Output> {
 }
 
 export function dockerCommand(): string {
-  return (
-    [`${dockerCliDirectory}/docker`, "/usr/local/bin/docker", "/usr/bin/docker"].find((path) => existsSync(path)) ??
-    "docker"
-  );
+  return [dockerCli, "/usr/bin/docker"].find((path) => existsSync(path)) ?? "docker";
 }
 
 function skeinCommand(args: readonly string[]): string[] {
