@@ -42,7 +42,7 @@ export function isSupportedArchitecture(architecture: string): boolean {
 }
 
 export function describeMissingPackage(architecture: string): string {
-  return `found no Skein package for ${architecture}. Build it with \`npm run package -- --arch ${architecture}\`, and pass it with --package`;
+  return `found no Skein package for ${architecture}. Download it from a release or build it with \`npm run package -- --arch ${architecture}\`, and pass it with --package`;
 }
 
 /** Returns the reasons why a host cannot become a node. Each entry of `ports` has the form "2377/tcp". */

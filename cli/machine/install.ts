@@ -29,7 +29,7 @@ export async function installSkein(
 }
 
 export async function uploadPackage(host: Host, { path, build, sha256 }: Package, log: Log): Promise<void> {
-  if ((await host.run(scripts.hasPackage, [build], { isRepeatable: true })) !== "") return;
+  if ((await host.run(scripts.hasPackage, [build, sha256], { isRepeatable: true })) !== "") return;
   log("uploading the package");
   await host.run(scripts.upload, [build, sha256], { stdin: { file: path }, isRepeatable: true });
 }

@@ -61,10 +61,7 @@ export function selectPackageSource(
     for (const architecture of architectures) {
       const version = flags.version ?? selectVersion(needs);
       const found = await fetchReleasePackage(session, { ...settings, version, architecture }).catch(getCliMessage);
-      if (typeof found === "string")
-        throw new CliError(
-          `Skein ${version}: ${found}. Check the version and SKEIN_RELEASE_URL, or pass a package with --package`,
-        );
+      if (typeof found === "string") throw new CliError(`Skein ${version}: ${found}`);
       catalog.set(architecture, found);
     }
     return catalog;

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { gunzipSync } from "node:zlib";
 import { getErrorMessage } from "../../base/error.ts";
 import { computeChecksum } from "../../base/io/release-signature.ts";
 import { fromPackageVersion } from "../../base/release.ts";
 import { CliError } from "../../client/error.ts";
+import { readControlFiles } from "./deb-archive.ts";
 import { buildFiles } from "./scripts.ts";
 
 export interface Package {
@@ -89,35 +89,4 @@ export function readPackage(path: string, knownContent?: Buffer): Package {
   } catch (error) {
     throw new CliError(`failed to read the package ${path}: ${getErrorMessage(error)}`);
   }
-}
-
-/**
- * Reads the package's control files. A Debian package is an ar archive that contains control.tar.gz. The files in that
- * tar archive are small and have short names.
- */
-function readControlFiles(content: Buffer): ReadonlyMap<string, Buffer> {
-  if (content.toString("latin1", 0, 8) !== "!<arch>\n") throw new Error("it is not a Debian package");
-  const members = new Map<string, Buffer>();
-  for (let position = 8; position < content.length; ) {
-    const size = Number.parseInt(content.toString("latin1", position + 48, position + 58), 10);
-    const end = position + 60 + size;
-    if (!(size >= 0 && end <= content.length)) throw new Error("the file is truncated");
-    members.set(
-      content.toString("latin1", position, position + 16).replace(/\/? *$/, ""),
-      content.subarray(position + 60, end),
-    );
-    position = end + (size % 2);
-  }
-  const controlArchive = members.get("control.tar.gz");
-  const archive = controlArchive === undefined ? members.get("control.tar") : gunzipSync(controlArchive);
-  if (archive === undefined) throw new Error("it was not built by `npm run package`");
-  const files = new Map<string, Buffer>();
-  for (let position = 0; position < archive.length && archive[position] !== 0; ) {
-    const [name = ""] = archive.toString("latin1", position, position + 100).split("\0");
-    const size = Number.parseInt(archive.toString("latin1", position + 124, position + 136), 8);
-    if (!(size >= 0)) throw new Error("its control archive is damaged");
-    files.set(name.replace(/^\.\//, ""), archive.subarray(position + 512, position + 512 + size));
-    position += 512 + Math.ceil(size / 512) * 512;
-  }
-  return files;
 }

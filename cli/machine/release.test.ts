@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   appendFileSync,
   cpSync,
@@ -153,6 +154,35 @@ describe.each([
     await expect(command()).rejects.toThrow(message);
     expect([fleet.events, fleet.lease, existsSync(`${directory}/.cache`)]).toEqual([[], undefined, false]);
   });
+});
+
+test("suggests --package when the download fails, but not when the verification fails", async () => {
+  await expect(upgrade({ url: `${site.url}/missing` })).rejects.toThrow("--package");
+  appendFileSync(getPath(deb), "x");
+  const message = await upgrade().catch(String);
+  expect(message).toContain("Do not install these files");
+  expect(message).not.toContain("--package");
+});
+
+test("rejects a --package whose data is damaged or differs from its md5sums, before it changes a server", async () => {
+  const pack = (content: string): Promise<Buffer> => {
+    const [control, data] = [new FileTree(), new FileTree()];
+    control.write("control", `Package: skein\nVersion: ${toPackageVersion(version)}\nArchitecture: amd64\n`);
+    control.write("md5sums", `${hash("md5", "original")}  usr/bin/skeind\n`);
+    data.write("usr/bin/skeind", content);
+    return packDeb(control, data, new Date(0));
+  };
+  const install = (content: Buffer): Promise<void> => {
+    writeFileSync(`${directory}/local.deb`, content);
+    return upgrade({ package: ["local.deb"] });
+  };
+  const damaged = await pack("original");
+  damaged.write("XXXX", damaged.length - 30);
+  await expect(install(damaged)).rejects.toThrow("data.tar is damaged");
+  await expect(install(await pack("edited"))).rejects.toThrow("usr/bin/skeind does not match its entry in md5sums");
+  expect(fleet.events).toEqual([]);
+  await install(await pack("original"));
+  expect(listInstalledVersions()).toEqual([version]);
 });
 
 test("downloads only the architectures of the hosts, and uses the cache afterwards", async () => {

@@ -46,11 +46,19 @@ export async function fetchReleasePackage(session: Session, request: ReleaseRequ
 
   session.log(`Downloading Skein ${version} for ${architecture}`);
   const files = new Map<string, Buffer>();
+  // --package skips the signature check, so it is not suggested for files that have failed verification.
+  let hint = "Do not install these files. Check SKEIN_RELEASE_URL, and try again with the newest CLI";
   const found = await verifyPackage(request, path, async (name, maxBytes) => {
-    const content = await download(`${getVersionUrl(url, version)}/${name}`, maxBytes, session.signal);
+    const content = await download(`${getVersionUrl(url, version)}/${name}`, maxBytes, session.signal).catch(
+      (error: unknown) => {
+        hint = "Check the version and SKEIN_RELEASE_URL, or pass a package with --package";
+        throw error;
+      },
+    );
     files.set(name, content);
     return content;
-  });
+  }).catch(getCliMessage);
+  if (typeof found === "string") throw new CliError(`${found}. ${hint}`);
   await writeCache(directory, files);
   return found;
 }

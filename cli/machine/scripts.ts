@@ -94,8 +94,8 @@ require("http").request({ socketPath, method, path, headers, agent: false }, (re
  */
 const request = `exec /usr/lib/skein/node_modules/node-linux-*/bin/node -e '${httpClient}'`;
 
-/** Argument: BUILD. */
-const hasPackage = `[ ! -e "${store}/$1.deb" ] || echo yes`;
+/** Arguments: BUILD SHA256. The name of a stored file does not prove that it is the package that the CLI verified. */
+const hasPackage = `if echo "$2  ${store}/$1.deb" | sha256sum --check --status 2>/dev/null; then echo yes; fi`;
 
 /**
  * Arguments: BUILD SHA256. Stores an uploaded package. The file is renamed to its final name only after the upload is

@@ -1,5 +1,6 @@
 import { relative } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { readPackage } from "../../../cli/machine/package.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { labName, root } from "../harness/cluster.ts";
 import { debianPackage } from "../harness/debian-package.ts";
@@ -115,9 +116,15 @@ test("leaves no standby DNS resolver running", async () => {
   }
 });
 
+test("uploads the package again only to a node whose stored copy is damaged", async () => {
+  const stored = `/var/lib/skein-machine/${readPackage(`${root}/${current}`).build}.deb`;
+  await lab.sh("m2", `printf XXXX | dd of=${stored} bs=1 seek=1000000 conv=notrunc,nocreat`);
+  const { code, output } = await upgrade(`--package ${root}/${current} --skip w1`);
+  expect([code, output.match(/\w+: uploading/g)]).toEqual([0, ["m2: uploading"]]);
+});
+
 test("stops at the first node that does not start, and rolls that node back", async () => {
-  expect((await upgrade(`--package ${root}/${current} --skip w1`)).code).toBe(0);
-  const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && echo '# broken' >>broken/DEBIAN/postinst";
+  const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && sed -i /skeind$/d broken/DEBIAN/md5sums";
   await lab.sh(
     "client",
     `dpkg-deb --raw-extract ${root}/${current} broken && ${breakDaemon} && dpkg-deb -Znone --build broken`,
