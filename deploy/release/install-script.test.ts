@@ -152,6 +152,19 @@ test("does not replace a skein from another source", async () => {
   expect(readFileSync(`${directory}/home/bin/skein`, "utf8")).toBe("other");
 });
 
+test("upgrades through another spelling of the prefix", async () => {
+  await install();
+  await install(await publish("1.1.0"), `--prefix=${directory}/home/./.local/`);
+  expect([await runCli(), listInstallations()]).toEqual(["1.1.0 linux-amd64", ["1.0.0", "1.1.0"]]);
+});
+
+test("warns when the CLI hides the CLI of a server package", async () => {
+  const path = [`PATH=${directory}/home/.local/bin:${directory}/tools`];
+  expect((await runIsolated(["/bin/sh"], script, path)).stdout).not.toContain("hides");
+  fake("skeind", ":");
+  expect((await runIsolated(["/bin/sh"], script, path)).stdout).toContain("hides the server package's CLI");
+});
+
 test("does nothing when the script itself is truncated", async () => {
   const end = script.trimEnd().length;
   const lengths = [
@@ -189,8 +202,28 @@ describe("--server", () => {
     expect(readLog()).toBe("install\nupdate\ninstall\n");
   });
 
+  test.each(["ok unpacked", "ok half-configured", "reinstreq half-installed"])(
+    "completes an installation with the dpkg status %s",
+    async (status) => {
+      fake("skeind", "echo Skein version 1.0.0");
+      fake("dpkg-query", `echo Status: install ${status}`);
+      for (const name of ["dpkg", "apt-get"]) fake(name, 'echo "$1" >>"$HOME/log"');
+      expect([(await install(script, "--server")).code, readLog()]).toEqual([0, "--configure\ninstall\n"]);
+    },
+  );
+
+  test("completes an installation that the RPM database does not list", async () => {
+    fake("skeind", "echo Skein version 1.0.0");
+    fake("dnf", logLastFile);
+    fake("rpm", '[ -e "$HOME/log" ]');
+    await install(script, "--server");
+    expect([(await install(script, "--server")).code, readLog()]).toEqual([0, "skein-1.0.0-1.x86_64.rpm"]);
+  });
+
   test("accepts the same version, but neither upgrades a node nor runs without root", async () => {
     fake("apt-get", logLastFile);
+    fake("dpkg-query", "echo Status: install ok installed");
+    expect((await install(script, "--server")).stderr).toContain("`skeind --version` fails");
     fake("skeind", "echo Skein version 1.0.0");
     expect((await install(script, "--server")).code).toBe(0);
     expect((await install(await publish("1.1.0"), "--server")).stderr).toContain("skein machine upgrade");

@@ -79,7 +79,7 @@ install_cli() {
   link=$prefix/bin/skein
   previous=$(readlink "$link" 2>/dev/null) || previous=
   case $previous in
-    "$store"/*) ;;
+    */lib/skein-cli/*/skein-cli/bin/skein) ;;
     *) if [ -e "$link" ]; then fail "$link was not installed by this script. Remove it, or use --prefix"; fi ;;
   esac
   mkdir -p "$store" "$prefix/bin" || fail "failed to create $store. Use --prefix with a directory that you can write to"
@@ -87,11 +87,11 @@ install_cli() {
   work=$(mktemp -d "$store/$version.XXXXXX")
   archive=skein-cli_${version}_$platform.tar.gz
   download "$archive"
-  tar -xzf "$work/$archive" -C "$work"
+  tar -xzf "$work/$archive" -C "$work" || fail "failed to unpack $archive. Check the free disk space in $prefix"
   rm "$work/$archive"
   chmod 755 "$work"
   "$work/skein-cli/bin/skein" --version >/dev/null ||
-    fail "the bundled Node.js cannot run on this system. On Linux, it needs glibc 2.28 or later. $npm_hint"
+    fail "the bundled Node.js cannot run on this system. On Linux, it needs glibc 2.28 or later, and a --prefix that is not mounted with noexec. $npm_hint"
 
   # The link changes last and atomically, so an interrupted upgrade leaves a working CLI.
   installed=$work
@@ -100,20 +100,24 @@ install_cli() {
   mv -f "$installed/link" "$link"
   # Keep the previous installation, because a running command loads its files on demand.
   for directory in "$store"/*; do
-    [ "$directory" = "$installed" ] || [ "$directory/skein-cli/bin/skein" = "$previous" ] || rm -rf "${directory:?}"
+    case $previous in */"${directory##*/}"/skein-cli/bin/skein) continue ;; esac
+    [ "$directory" = "$installed" ] || rm -rf "${directory:?}"
   done
 
   echo "Installed skein $version as $link"
   found=$(command -v skein) || found=
-  [ "$found" != "$link" ] || return 0
+  if [ "$found" = "$link" ]; then
+    ! has skeind || echo "This CLI hides the server package's CLI, and \`skein machine upgrade\` does not upgrade it. To undo that, remove $link."
+    return 0
+  fi
   [ -z "$found" ] || echo "Your PATH finds $found first."
   printf 'To use it, run this command, and add it to the startup file of your shell:\n\n  export PATH="%s/bin:%s"\n' "$prefix" "\$PATH"
 }
 
 # On a new server, cloud-init and unattended upgrades hold the locks. apt itself waits for only one of the locks.
-run_apt() {
+retry_locked() {
   attempts=120
-  until DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C apt-get "$@" >"$work/apt.log" 2>&1 </dev/null; do
+  until DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C "$@" >"$work/apt.log" 2>&1 </dev/null; do
     attempts=$((attempts - 1))
     if [ $attempts = 0 ] || ! grep -q -e 'Could not get lock' -e 'locked by another process' "$work/apt.log"; then return 1; fi
     sleep 5
@@ -124,9 +128,11 @@ install_deb() {
   package=skein_${version}_${platform#linux-}.deb
   download "$package"
   chmod go+rX "$work" "$work/$package" # apt reads the file as an unprivileged user.
-  set -- install --yes --no-remove "$work/$package"
+  # apt refuses to run after dpkg was interrupted. If this step fails, apt repairs or reports the problem.
+  retry_locked dpkg --configure --pending || :
+  set -- apt-get install --yes --no-remove --reinstall "$work/$package"
   # A new server has no package lists, or outdated ones.
-  run_apt "$@" || { run_apt update && run_apt "$@"; } || fail "apt failed: $(tail -n 5 "$work/apt.log")"
+  retry_locked "$@" || { retry_locked apt-get update && retry_locked "$@"; } || fail "apt failed: $(tail -n 5 "$work/apt.log")"
 }
 
 install_rpm() {
@@ -135,15 +141,26 @@ install_rpm() {
   dnf install --assumeyes "$work/$package" </dev/null || fail "dnf failed. Check that Docker's repository is enabled"
 }
 
+# The files of an interrupted installation can exist although the package's scripts have not run.
+is_package_installed() {
+  if has apt-get; then
+    dpkg-query --status skein 2>/dev/null | grep -q '^Status: .* ok installed$'
+  else
+    rpm --query --quiet skein 2>/dev/null
+  fi
+}
+
 install_server() {
   [ -z "$prefix" ] || fail "conflicting options: --server takes no --prefix"
   case $platform in linux-*) ;; *) fail "a server needs Linux on x86-64 or arm64, but this is $system on $machine" ;; esac
   [ "$(id -u)" = 0 ] || fail "--server needs root"
-  if has skeind; then
+  if current=$(skeind --version 2>/dev/null); then
     # Upgrading one node at an arbitrary moment could cost the cluster its quorum.
-    current=$(skeind --version)
     [ "$current" = "Skein version $version" ] || fail "$current is installed. Upgrade it with \`skein machine upgrade\`"
-  else
+  elif is_package_installed; then
+    fail "the package is installed, but \`skeind --version\` fails. Reinstall the package with apt or dnf"
+  fi
+  if ! is_package_installed; then
     work=$(mktemp -d)
     if has apt-get; then install_deb; elif has dnf; then install_rpm; else fail "--server needs apt or dnf"; fi
   fi
@@ -158,6 +175,10 @@ main() {
   while [ $# -gt 0 ]; do
     case $1 in
       --server) action=install_server ;;
+      --prefix=?*)
+        prefix=${1#*=}
+        prefix=${prefix%/}
+        ;;
       --prefix)
         [ -n "${2:-}" ] || fail "--prefix needs a directory"
         prefix=${2%/}

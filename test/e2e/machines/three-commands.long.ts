@@ -19,6 +19,7 @@ const image = "localhost:5000/shop:latest";
 const managers = ["m1", "m2", "m3"];
 const init = `skein machine init ${managers.map((host) => `root@${lab.plan(host).address}`).join(" ")}`;
 const release = new TestRelease();
+const packagePath = `v${version}/skein_${version}_${process.arch === "x64" ? "amd64" : "arm64"}.deb`;
 
 beforeAll(async () => {
   await release.build();
@@ -92,16 +93,21 @@ test("install.sh --server installs a package that `machine add` accepts as the c
   expect(await expectSuccess("skein node ls --format '{{.Status}}'")).toBe("Ready\n".repeat(4));
 });
 
+test("install.sh --server completes an interrupted installation", async () => {
+  await lab.sh("w1", `dpkg --unpack ${release.mountedDirectory}/site/${packagePath}`);
+  await lab.sh("w1", `curl -fsSL ${releaseUrl}/install.sh | sh -s -- --server`);
+  expect(await lab.sh("w1", "dpkg --audit; systemctl is-active skeind")).toBe("active");
+});
+
 test("the released CLI rejects a modified package, and ignores its damaged cache", async () => {
-  const name = `v${version}/skein_${version}_${process.arch === "x64" ? "amd64" : "arm64"}.deb`;
-  const content = readFileSync(`${release.directory}/site/${name}`);
-  await expectSuccess(`echo damage >>.cache/skein/packages/${name}`);
-  writeFileSync(`${release.directory}/site/${name}`, content.subarray(0, -1));
+  const content = readFileSync(`${release.directory}/site/${packagePath}`);
+  await expectSuccess(`echo damage >>.cache/skein/packages/${packagePath}`);
+  writeFileSync(`${release.directory}/site/${packagePath}`, content.subarray(0, -1));
   expect(await runAsUser("skein machine upgrade")).toMatchObject({
     code: 1,
     stdout: expect.stringContaining("Ignoring the damaged cache"),
     stderr: expect.stringMatching(/does not match its signed checksum.*\nNothing was changed/),
   });
-  writeFileSync(`${release.directory}/site/${name}`, content);
+  writeFileSync(`${release.directory}/site/${packagePath}`, content);
   expect(await expectSuccess(`skein machine upgrade --version ${version}`)).toContain("The upgrade is complete");
 });
