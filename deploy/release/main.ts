@@ -1,3 +1,4 @@
+import { createPrivateKey } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
@@ -5,7 +6,14 @@ import { getErrorMessage } from "../../base/error.ts";
 import { version } from "../../base/version.ts";
 import { repositoryRoot } from "../lab/plan.ts";
 import { run } from "../tools/command.ts";
-import { computeChecksums, listDifferences, readPublicKeys, signRelease, verifyRelease } from "./signing.ts";
+import {
+  computeChecksums,
+  listDifferences,
+  readPublicKeys,
+  selectBuiltInKeys,
+  signRelease,
+  verifyRelease,
+} from "./signing.ts";
 import { checkTag, findReleaseNotes } from "./tag.ts";
 
 /* npm run release, release:sign and release:publish. docs/internals/releasing.md describes the procedure. */
@@ -61,9 +69,17 @@ async function build({ output, url, tag, compare, ...options }: BuildOptions): P
 
 function sign({ output, publicKeys }: CommonOptions): void {
   const privateKey = process.env["SKEIN_SIGNING_KEY"] ?? "";
-  if (!privateKey.includes("PRIVATE KEY"))
-    throw new Error("SKEIN_SIGNING_KEY must contain the private key in PEM format");
-  signRelease(getVersionDirectory(output), privateKey, readPublicKeys(publicKeys));
+  try {
+    createPrivateKey(privateKey);
+  } catch (cause) {
+    throw new Error("SKEIN_SIGNING_KEY must contain the complete, unencrypted private key in PEM format", { cause });
+  }
+  const directory = getVersionDirectory(output);
+  const trustedKeys = selectBuiltInKeys(directory, readPublicKeys(publicKeys));
+  const script = resolve(output, "install.sh");
+  if (!version.includes("-") && !readFileSync(script).equals(readFileSync(`${directory}/install.sh`)))
+    throw new Error(`${script} has changed since the build. Run \`npm run release\``);
+  signRelease(directory, privateKey, trustedKeys);
 }
 
 /** gh uploads the files to a draft, and publishes the release only when all of them have arrived. */

@@ -1,5 +1,6 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { version } from "../../base/version.ts";
 import { attempt, type Output, run } from "../tools/command.ts";
@@ -16,7 +17,8 @@ beforeEach(() => {
   files = `${directory}/v${version}`;
   for (const path of [files, `${directory}/keys`]) mkdirSync(path);
   writeFileSync(`${directory}/keys/primary.pem`, key.publicKey);
-  writeFileSync(`${files}/artifact`, "content");
+  writeFileSync(`${files}/cli.tgz`, gzipSync(JSON.stringify([key.publicKey])));
+  for (const path of [files, directory]) writeFileSync(`${path}/install.sh`, "content");
   writeFileSync(`${files}/SHA256SUMS`, computeChecksums(files));
   writeFileSync(`${directory}/gh`, `#!/bin/sh\necho "$@"; cat`, { mode: 0o755 });
 });
@@ -39,16 +41,30 @@ test("the commands in SECURITY.md verify a signed release, and reject a modified
     /```sh\n([^`]*openssl dgst[^`]*)```/.exec(readFileSync(new URL("../../SECURITY.md", import.meta.url), "utf8")) ??
     [];
   writeFileSync(`${files}/primary.pem`, key.publicKey);
-  expect((await run(["sh", "-ec", commands], { directory: files })).stdout).toBe("Verified OK\nartifact: OK\n");
+  expect((await run(["sh", "-ec", commands], { directory: files })).stdout).toBe(
+    "Verified OK\ncli.tgz: OK\ninstall.sh: OK\n",
+  );
   appendFileSync(`${files}/SHA256SUMS`, "\n");
   expect((await attempt(["sh", "-ec", commands], { directory: files })).code).toBe(1);
 });
 
 test("refuses to sign with an untrusted key, without a key, or after a file has changed", async () => {
   expect((await release("sign", generateSigningKey().privateKey)).stderr).toContain("matches none of the public keys");
-  expect((await release("sign", "")).stderr).toContain("SKEIN_SIGNING_KEY must contain");
+  for (const text of ["", key.privateKey.slice(0, 100)])
+    expect((await release("sign", text)).stderr).toContain("SKEIN_SIGNING_KEY must contain");
   writeFileSync(`${files}/extra`, "");
   expect((await release("sign")).stderr).toContain("have changed since the build: extra");
+});
+
+test("refuses to sign with a key that was added after the build", async () => {
+  const added = generateSigningKey();
+  writeFileSync(`${directory}/keys/added.pem`, added.publicKey);
+  expect((await release("sign", added.privateKey)).stderr).toContain("build the release again");
+});
+
+test("refuses to sign a stable version after the site's install.sh has changed", async () => {
+  appendFileSync(`${directory}/install.sh`, "x");
+  expect((await release("sign")).stderr.includes("install.sh has changed")).toBe(!version.includes("-"));
 });
 
 test("does not publish an unsigned release", async () => {

@@ -1,5 +1,6 @@
 import { createPublicKey, sign } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import { computeChecksum, isSignedBy } from "../../base/io/release-signature.ts";
 import { checksumFileName, parseChecksums, signatureFileName } from "../../base/release.ts";
 
@@ -16,6 +17,17 @@ export function readPublicKeys(directory: string): readonly string[] {
       throw new Error(`${directory}/${name} is not an ECDSA P-256 key`);
     return String(key.export({ type: "spki", format: "pem" }));
   });
+}
+
+/** Returns those keys that are built into the CLI of a version's directory. A key may have been added after the build. */
+export function selectBuiltInKeys(directory: string, publicKeys: readonly string[]): readonly string[] {
+  const name = [...parseChecksums(String(readVerifiedChecksums(directory))).keys()].find((file) =>
+    file.endsWith(".tgz"),
+  );
+  if (name === undefined) throw new Error(`${directory} has no npm tarball. Run \`npm run release\``);
+  const cli = gunzipSync(readFileSync(`${directory}/${name}`));
+  // The bundler may escape the line breaks.
+  return publicKeys.filter((key) => key.split("\n").every((line) => cli.includes(line)));
 }
 
 /** Returns the checksums of all files in a version's directory, in the format of sha256sum. */
