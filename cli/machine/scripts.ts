@@ -4,8 +4,9 @@
  */
 
 /**
- * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. It also
- * has a file named `previous`, which contains the ID of the previous build.
+ * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. Its
+ * checksum is in BUILD.sha256, unless an older CLI stored the package. The file `previous` contains the ID of the
+ * previous build.
  */
 const store = "/var/lib/skein-machine";
 const unit = "skein-machine.service";
@@ -21,6 +22,15 @@ is_installed() { [ "$(dpkg-query --show --showformat='\${db:Status-Status}' "$1"
 installed_build() {
   is_installed skein || return 0
   for name in ${buildFiles.join(" ")}; do dpkg-query --control-show skein $name 2>/dev/null || :; done | sha256sum | cut -c-64
+}
+is_stored() {
+  [ -e "${store}/$1.deb" ] || return 1
+  [ ! -e "${store}/$1.sha256" ] || [ "$(sha256sum <"${store}/$1.deb")" = "$(cat "${store}/$1.sha256")" ]
+}
+store_package() {
+  sha256sum <"$2" >"${store}/$1.sha256"
+  sync "$2" "${store}/$1.sha256"
+  mv "$2" "${store}/$1.deb"
 }
 is_legacy() { is_installed skein && ! grep -qs ^X-Ingress= /usr/lib/systemd/system/skeind.service; }
 is_busy() { systemctl is-active ${unit} 2>/dev/null | grep -qx -e active -e activating -e deactivating; }
@@ -60,7 +70,7 @@ is_legacy && echo legacy=yes
 is_busy && echo busy=yes
 echo "nodeId=$(grep -so '"nodeId": *"[a-z0-9]*"' /var/lib/skein/identity.json | head -n 1 | cut -d '"' -f 4)"
 previous=$(cat ${store}/previous 2>/dev/null)
-[ -e "${store}/$previous.deb" ] && echo "previous=$previous"
+is_stored "$previous" && echo "previous=$previous"
 [ -e "${store}/$previous.legacy" ] && echo previousLegacy=yes
 [ -n "$(find /var/lib/skein/raft/snapshots -type f -size +256k 2>/dev/null)" ] && echo largeSnapshot=yes
 echo "time=$(date +%s)"`;
@@ -95,21 +105,21 @@ require("http").request({ socketPath, method, path, headers, agent: false }, (re
 const request = `exec /usr/lib/skein/node_modules/node-linux-*/bin/node -e '${httpClient}'`;
 
 /** Arguments: BUILD SHA256. The name of a stored file does not prove that it is the package that the CLI verified. */
-const hasPackage = `if echo "$2  ${store}/$1.deb" | sha256sum --check --status 2>/dev/null; then echo yes; fi`;
+const hasPackage = `${functions}
+if is_stored "$1" && echo "$2  ${store}/$1.deb" | sha256sum --check --status; then echo yes; fi`;
 
 /**
  * Arguments: BUILD SHA256. Stores an uploaded package. The file is renamed to its final name only after the upload is
  * complete.
  */
-const upload = `
+const upload = `${functions}
 mkdir -p ${store}
 part=$(mktemp ${store}/upload.XXXXXX)
 trap 'rm -f "$part"' EXIT
 cat >"$part"
 echo "$2  $part" | sha256sum --check --status || { echo "the uploaded package has the wrong checksum" >&2; exit 1; }
 chmod go+r ${store} "$part"
-sync "$part"
-mv "$part" "${store}/$1.deb"`;
+store_package "$1" "$part"`;
 
 const waitForJob = `${functions}
 while is_busy; do sleep 0.2; done`;
@@ -182,14 +192,14 @@ systemctl start skeind.socket skeind.service docker.service`;
 /**
  * A script for `runJob`. Argument: BUILD. Downloads the dependencies of the new build. Also saves the currently
  * installed build as a package, so that it can be restored by a rollback. If the current build was installed manually,
- * the package is recreated from the installed files.
+ * or its stored package is damaged, the package is recreated from the installed files.
  */
 const prepareUpgrade = `${aptFunctions}
 apt_install --download-only "${store}/$1.deb"
 build=$(installed_build)
 [ -n "$build" ] || exit 0
 ! is_legacy || touch "${store}/$build.legacy"
-[ ! -e "${store}/$build.deb" ] || exit 0
+! is_stored "$build" || exit 0
 tree=${store}/repack
 rm -rf $tree $tree.part
 mkdir -p $tree/DEBIAN
@@ -202,8 +212,7 @@ for name in $(dpkg-query --control-list skein); do cp -p "$(dpkg-query --control
 dpkg-deb -Znone --build $tree $tree.part
 rebuilt=$(for name in ${buildFiles.join(" ")}; do dpkg-deb --info $tree.part $name 2>/dev/null || :; done | sha256sum | cut -c-64)
 [ "$rebuilt" = "$build" ] || { echo "E: failed to rebuild the installed package for a rollback"; exit 1; }
-sync $tree.part
-mv $tree.part "${store}/$build.deb"
+store_package "$build" $tree.part
 rm -rf $tree`;
 
 /** Argument: the new BUILD. Records the installed build as the rollback target, and deletes older packages. */
@@ -214,7 +223,7 @@ cd ${store}
 echo "$build" >previous.part
 sync previous.part
 mv previous.part previous
-for file in *.deb *.legacy upload.*; do
+for file in *.deb *.sha256 *.legacy upload.*; do
   case $file in "$build".* | "$1".*) ;; *) rm -f "$file" ;; esac
 done`;
 

@@ -122,7 +122,7 @@ export function checkRollback({ facts }: Machine): readonly string[] {
   const name = facts.hostname;
   return prefixProblemsWithHostName(name, [
     facts.previousBuild === "" &&
-      `the host has no previous package, because \`skein machine upgrade\` has not upgraded it. Pass --skip ${name}, or upgrade to the older package with --package`,
+      `the host has no previous package, because \`skein machine upgrade\` has not upgraded it or the stored package is damaged. Pass --skip ${name}, or replace --rollback with --version or --package to install the older version`,
     checkSnapshotIsReadable(facts),
   ]);
 }

@@ -66,6 +66,10 @@ async function listUpgradedHosts(): Promise<readonly string[]> {
   return lab.hosts.filter((_, index) => helps[index]?.includes("backup"));
 }
 
+async function damageStoredPackage(host: string, build = readPackage(`${root}/${current}`).build): Promise<void> {
+  await lab.sh(host, `printf XXXX | dd of=/var/lib/skein-machine/${build}.deb bs=1 seek=1000000 conv=notrunc,nocreat`);
+}
+
 test("upgrades from 6b3cf54 even when the SSH connection is cut and the command is killed", async () => {
   const first = new BackgroundCommand(lab, formatUpgrade(`--package ${root}/${current} ${addresses}`));
   await first.waitForOutput(/uploading/);
@@ -117,13 +121,23 @@ test("leaves no standby DNS resolver running", async () => {
 });
 
 test("uploads the package again only to a node whose stored copy is damaged", async () => {
-  const stored = `/var/lib/skein-machine/${readPackage(`${root}/${current}`).build}.deb`;
-  await lab.sh("m2", `printf XXXX | dd of=${stored} bs=1 seek=1000000 conv=notrunc,nocreat`);
+  await damageStoredPackage("m2");
   const { code, output } = await upgrade(`--package ${root}/${current} --skip w1`);
   expect([code, output.match(/\w+: uploading/g)]).toEqual([0, ["m2: uploading"]]);
 });
 
+test("rejects a rollback to a damaged package before it changes a node", async () => {
+  await damageStoredPackage("m3", await lab.sh("m3", "cat /var/lib/skein-machine/previous"));
+  expect(await upgrade("--rollback --skip w1")).toEqual({
+    code: 1,
+    output: expect.stringMatching(/m3: .*the stored package is damaged/),
+  });
+  expect(await listUpgradedHosts()).toEqual(["m1", "m2", "m3"]);
+});
+
 test("stops at the first node that does not start, and rolls that node back", async () => {
+  // The upgrade must recreate these packages from the installed files, because the rollback needs them.
+  for (const host of ["m1", "m2", "m3"]) await damageStoredPackage(host);
   const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && sed -i /skeind$/d broken/DEBIAN/md5sums";
   await lab.sh(
     "client",
