@@ -154,7 +154,7 @@ test("does not replace a skein from another source", async () => {
 
 test("upgrades through another spelling of the prefix", async () => {
   await install();
-  await install(await publish("1.1.0"), `--prefix=${directory}/home/./.local/`);
+  await install(await publish("1.1.0"), "--prefix=~/./.local/");
   expect([await runCli(), listInstallations()]).toEqual(["1.1.0 linux-amd64", ["1.0.0", "1.1.0"]]);
 });
 
@@ -182,7 +182,7 @@ describe("--server", () => {
 
   beforeEach(() => {
     pretend({ user: 0 });
-    fake("systemctl", ":");
+    for (const name of ["systemctl", "skein"]) fake(name, ":");
   });
 
   test.each([

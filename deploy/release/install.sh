@@ -41,7 +41,7 @@ download() {
     wget -q -T 60 -O "$work/$1" "$url/v$version/$1"
   else
     fail "failed to download $1: install curl or wget"
-  fi || fail "failed to download $1. Nothing was installed"
+  fi || fail "failed to download $1. Check SKEIN_RELEASE_URL, the network and the free disk space in ${work%/*}. Nothing was installed"
   if has sha256sum; then
     actual=$(sha256sum <"$work/$1")
   elif has shasum; then
@@ -74,7 +74,8 @@ install_cli() {
   if [ -z "$prefix" ]; then
     if [ "$(id -u)" = 0 ]; then prefix=/usr/local; else prefix=${HOME:?}/.local; fi
   fi
-  case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
+  # The user's shell does not expand the tilde in --prefix=~/DIRECTORY.
+  case $prefix in /*) ;; \~ | \~/*) prefix=${HOME:?}${prefix#?} ;; *) prefix=$PWD/$prefix ;; esac
   store=$prefix/lib/skein-cli
   link=$prefix/bin/skein
   previous=$(readlink "$link" 2>/dev/null) || previous=
@@ -158,14 +159,18 @@ install_server() {
     # Upgrading one node at an arbitrary moment could cost the cluster its quorum.
     [ "$current" = "Skein version $version" ] || fail "$current is installed. Upgrade it with \`skein machine upgrade\`"
   elif is_package_installed; then
-    fail "the package is installed, but \`skeind --version\` fails. Reinstall the package with apt or dnf"
+    fail "the package is installed, but \`skeind --version\` fails. Download the installed version's package, and run \`apt install --reinstall ./FILE\` or \`dnf reinstall ./FILE\`"
   fi
   if ! is_package_installed; then
     work=$(mktemp -d)
     if has apt-get; then install_deb; elif has dnf; then install_rpm; else fail "--server needs apt or dnf"; fi
   fi
   # systemd is not running while a machine image is built.
-  [ ! -d /run/systemd/system ] || systemctl enable --quiet --now skeind.socket skeind.service docker.service
+  if [ -d /run/systemd/system ]; then
+    systemctl enable --quiet --now skeind.socket skeind.service docker.service
+    skein --host unix:///run/skein/skein.sock info >/dev/null ||
+      fail "the package is installed, but skeind does not work. See \`journalctl --unit skeind\`"
+  fi
   echo "Skein $version is installed"
 }
 

@@ -111,3 +111,11 @@ test("the released CLI rejects a modified package, and ignores its damaged cache
   writeFileSync(`${release.directory}/site/${packagePath}`, content);
   expect(await expectSuccess(`skein machine upgrade --version ${version}`)).toContain("The upgrade is complete");
 });
+
+test("install.sh --server fails when skeind cannot start", async () => {
+  await lab.sh("w1", "echo SKEIND_LOG_LEVEL=bogus >/etc/default/skeind; systemctl restart skeind");
+  expect(await lab.try("w1", `curl -fsSL ${releaseUrl}/install.sh | sh -s -- --server`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/SKEIND_LOG_LEVEL[\s\S]*skeind does not work/),
+  });
+});
