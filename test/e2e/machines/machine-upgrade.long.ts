@@ -107,7 +107,9 @@ test("no container is restarted and no request is dropped during the upgrade and
   expect(report).toMatchObject({ failures: [], uncounted: 0 });
   expect(report.answered).toBeGreaterThan(100);
   const tasks = await lab.sh("m1", "skein stack ps --no-trunc counter");
-  expect(await listContainers(), tasks).toEqual(containers);
+  // An extra container means that a node was marked down. The logs show how long its daemon took to restart.
+  const logs = await Promise.all(lab.hosts.map((host) => lab.sh(host, "journalctl --unit skeind --lines 200")));
+  expect(await listContainers(), [tasks, ...logs].join("\n")).toEqual(containers);
 });
 
 test("leaves no standby DNS resolver running", async () => {
