@@ -167,7 +167,8 @@ install_server() {
   fi
   # systemd is not running while a machine image is built.
   if [ -d /run/systemd/system ]; then
-    systemctl enable --quiet --now skeind.socket skeind.service docker.service
+    systemctl enable --quiet --now skeind.socket skeind.service docker.service ||
+      fail "the package is installed, but a service failed to start. See \`journalctl --unit docker --unit skeind\`"
     skein --host unix:///run/skein/skein.sock info >/dev/null ||
       fail "the package is installed, but skeind does not work. See \`journalctl --unit skeind\`"
   fi

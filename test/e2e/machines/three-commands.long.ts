@@ -119,3 +119,11 @@ test("install.sh --server fails when skeind cannot start", async () => {
     stderr: expect.stringMatching(/SKEIND_LOG_LEVEL[\s\S]*skeind does not work/),
   });
 });
+
+test("install.sh --server names the logs to read when Docker Engine cannot start", async () => {
+  await lab.sh("w1", "systemctl stop docker.socket docker; echo '{' >/etc/docker/daemon.json");
+  expect(await lab.try("w1", `curl -fsSL ${releaseUrl}/install.sh | sh -s -- --server`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("journalctl --unit docker"),
+  });
+});
