@@ -114,7 +114,7 @@ function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly M
   return prefixProblemsWithHostName(name, [
     wasSkippedByLastUpgrade &&
       facts.previousBuild !== "" &&
-      `the node already runs the build that the other nodes would roll back to, so rolling it back would install the even older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
+      `the node already runs the build that the other nodes would roll back to, so rolling it back would replace that build with ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
   ]);
 }
 
