@@ -4,8 +4,8 @@
  */
 
 /**
- * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. Its
- * checksum is in BUILD.sha256, unless an older CLI stored the package. The file `previous` contains the ID of the
+ * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. Each
+ * package's checksum is in BUILD.sha256, unless an older CLI stored it. The file `previous` contains the ID of the
  * previous build.
  */
 const store = "/var/lib/skein-machine";
