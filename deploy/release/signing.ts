@@ -21,9 +21,7 @@ export function readPublicKeys(directory: string): readonly string[] {
 
 /** Returns those keys that are built into the CLI of a version's directory. A key may have been added after the build. */
 export function selectBuiltInKeys(directory: string, publicKeys: readonly string[]): readonly string[] {
-  const name = [...parseChecksums(String(readVerifiedChecksums(directory))).keys()].find((file) =>
-    file.endsWith(".tgz"),
-  );
+  const name = existsSync(directory) ? readdirSync(directory).find((file) => file.endsWith(".tgz")) : undefined;
   if (name === undefined) throw new Error(`${directory} has no npm tarball. Run \`npm run release\``);
   const cli = gunzipSync(readFileSync(`${directory}/${name}`));
   // The bundler may escape the line breaks.
