@@ -52,7 +52,8 @@ function describeLock({ pid, hostname: host, time }: Lock): string {
 
 async function readLock(restic: Restic, id: string, signal: AbortSignal): Promise<Lock | undefined> {
   try {
-    const text = await restic.run({ args: ["cat", "lock", id, "--no-lock"], signal });
+    const mayBeDeleted = (file: string): boolean => file.startsWith("lock/");
+    const text = await restic.run({ args: ["cat", "lock", id, "--no-lock"], mayBeDeleted, signal });
     return JSON.parse(text.slice(text.indexOf("{"))) as Lock;
   } catch (error) {
     if (error instanceof ResticError) return undefined; // The lock was released in the meantime.

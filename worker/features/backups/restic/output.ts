@@ -79,6 +79,22 @@ export function parseRetryCause(text: string): string | undefined {
   return /returned error, retrying after \S+: (.+)/.exec(text)?.[1];
 }
 
+/** Returns the name of the file, such as "snapshot/1a2b", if restic is retrying to read a file that does not exist. */
+export function parseMissingFile(text: string): string | undefined {
+  if (!/no such file or directory|(file|key) does not exist/i.test(parseRetryCause(text) ?? "")) return undefined;
+  return /^Load\(<([^>]+)>/.exec(text)?.[1];
+}
+
+/** Thrown when a command is stopped because another process has deleted a file that the command was about to read. */
+export class MissingFileError extends ResticError {
+  readonly file: string;
+
+  constructor(command: string, file: string) {
+    super(command, 1, `${file} does not exist`);
+    this.file = file;
+  }
+}
+
 /**
  * Returns the error for a retry that cannot succeed. restic 0.18 and later retries a wrong S3 key or bucket for 15
  * minutes. Like older versions, this function treats a missing bucket as a missing repository.

@@ -6,7 +6,14 @@ import { wait } from "../../../../base/io/wait.ts";
 import { completeTag, isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
 import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
 import { removeStaleLocks } from "./locks.ts";
-import { isLocked, isMissingRepository, isWrongPassword, ResticError, type ResticMessage } from "./output.ts";
+import {
+  isLocked,
+  isMissingRepository,
+  isWrongPassword,
+  MissingFileError,
+  ResticError,
+  type ResticMessage,
+} from "./output.ts";
 import type { ChunkWriter } from "./process.ts";
 import type { Restic, ResticCommand } from "./restic.ts";
 import { createReserve, releaseReserve } from "./space-reserve.ts";
@@ -75,7 +82,7 @@ export class Repository {
   async list(tags: readonly string[]): Promise<readonly StoredSnapshot[] | undefined> {
     const filter = tags.length === 0 ? [] : [`--tag=${tags.join(",")}`];
     try {
-      const text = await this.#run(["snapshots", "--json", "--no-lock", ...filter]);
+      const text = await this.#readSnapshots(filter);
       const json = text.split("\n").find((line) => /^(\[|null)/.test(line)) ?? "";
       const listedSnapshots = JSON.parse(json) as
         | readonly (Omit<StoredSnapshot, "time"> & { readonly time: string })[]
@@ -257,6 +264,23 @@ export class Repository {
         lockHolder = await removeStaleLocks(restic, clock.now(), signal);
       } while (lockHolder !== undefined);
       onWait(undefined);
+    }
+  }
+
+  /**
+   * A listing takes no lock, so a prune or a commit can delete a snapshot file that restic is about to read. The listing
+   * then starts over. If the same file is listed again, it was not deleted, and restic's own retries apply.
+   */
+  async #readSnapshots(filter: readonly string[], missingFiles: readonly string[] = []): Promise<string> {
+    try {
+      return await this.#options.restic.run({
+        args: ["snapshots", "--json", "--no-lock", ...filter],
+        mayBeDeleted: (file) => file.startsWith("snapshot/") && !missingFiles.includes(file),
+        signal: this.#options.signal,
+      });
+    } catch (error) {
+      if (!(error instanceof MissingFileError)) throw error;
+      return await this.#readSnapshots(filter, [...missingFiles, error.file]);
     }
   }
 

@@ -9,7 +9,9 @@ import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
 import {
   formatErrorLine,
+  MissingFileError,
   parseMessage,
+  parseMissingFile,
   parseRetryCause,
   ResticError,
   type ResticMessage,
@@ -39,6 +41,11 @@ export interface ResticCommand {
   readonly output?: Writable;
   /** Receives the JSON messages that restic prints to standard output and standard error. */
   readonly onMessage?: (message: ResticMessage) => void;
+  /**
+   * Whether another process may have deleted this missing file. If so, the command fails at once with MissingFileError.
+   * restic 0.14 would retry for about a minute.
+   */
+  readonly mayBeDeleted?: (file: string) => boolean;
   readonly signal: AbortSignal;
 }
 
@@ -116,7 +123,7 @@ export class Restic {
    * Runs restic and returns its standard output, excluding the JSON status messages. Throws ResticError if the exit
    * code is not 0.
    */
-  async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
+  async run({ args, volume, input, output, onMessage, mayBeDeleted, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
     let hasRetried = false;
@@ -147,7 +154,11 @@ export class Restic {
         addErrorLine(errors, cause ?? text);
         if (cause === undefined) return;
         hasRetried = true;
-        const permanentError = toPermanentError(args[0] ?? "", this.#redact(text));
+        const missingFile = parseMissingFile(text);
+        const permanentError =
+          missingFile !== undefined && mayBeDeleted?.(missingFile) === true
+            ? new MissingFileError(args[0] ?? "", missingFile)
+            : toPermanentError(args[0] ?? "", this.#redact(text));
         if (permanentError === undefined) this.#onRetry?.(this.#redact(cause));
         else permanentFailure.abort(permanentError);
       },
