@@ -20,6 +20,7 @@ export default defineConfig({
       { test: { name: "component", include: files.component, ...native, ...second } },
       { test: { name: "integration", include: files.integration, ...native, ...second } },
       { test: { name: "mocked", include: files.mocked, ...timeouts, ...second } },
+      { test: { name: "slow", include: files.slow, ...native, ...second } },
     ],
   },
 });

@@ -17,7 +17,7 @@ const setup: Step = {
   skipReason: needsRoot,
 };
 
-/** Soak tests run at a small size in `npm test`, and at full size here (see `soakSize`). */
+/** Soak tests run at a small size by default, and at full size here (see `soakSize`). */
 const soakParts = [
   soak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
@@ -35,13 +35,19 @@ const soakParts = [
   ]),
 ];
 
+const unitSlow: Step = {
+  name: "unit:slow",
+  what: "the manual's examples, malformed input, slow links, host variants",
+  command: ["vitest", "run", "--project", "slow"],
+};
+
 const longFiles = globSync("**/*.long.ts", { cwd: root, exclude: ["**/node_modules", "dist"] }).sort();
 const fileParts = longFiles.map((file) => ({
   name: basename(file, ".long.ts"),
   what: file,
   command: ["vitest", "run", "--config", "test/long.config.ts", file],
 }));
-const parts: readonly Step[] = [...soakParts, ...fileParts, ...longSuites, ...newestEngineSuites];
+const parts: readonly Step[] = [unitSlow, ...soakParts, ...fileParts, ...longSuites, ...newestEngineSuites];
 
 const selected = process.argv
   .slice(2)
@@ -53,7 +59,7 @@ if (unknown.length > 0) {
 }
 const isSelected = ({ name }: Step): boolean => selected.length === 0 || selected.includes(name);
 exitWithSummary([
-  ...(await runSteps([setup, ...[...soakParts, ...fileParts].filter(isSelected)])),
+  ...(await runSteps([setup, ...[unitSlow, ...soakParts, ...fileParts].filter(isSelected)])),
   ...(await runSuites(longSuites.filter(isSelected))),
   ...(await runSuites(newestEngineSuites.filter(isSelected))),
 ]);

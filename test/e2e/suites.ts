@@ -68,16 +68,6 @@ export const suites: readonly Suite[] = [
     files: find("test/e2e/newer-engine/*.e2e.ts"),
     download: () => downloadNewerEngine().then(downloadContainerdEngine),
   }),
-  suite("containerd", "the worker on a bare engine with containerd's image store", {
-    config: "test/e2e/worker.config.ts",
-    files: [
-      "worker/engine/docker/client.e2e.ts",
-      "worker/engine/docker/attachable-network.e2e.ts",
-      "worker/io/worker.e2e.ts",
-    ],
-    env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_LAB_ENGINE: containerdEngineDirectory },
-    download: downloadContainerdEngine,
-  }),
 ];
 
 /**
@@ -115,6 +105,16 @@ export const longSuites: readonly Suite[] = [
     config: "test/e2e/upgrade.config.ts",
     files: find("test/e2e/upgrade/*.e2e.ts"),
     env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
+  }),
+  suite("containerd", "the worker on a bare engine with containerd's image store", {
+    config: "test/e2e/worker.config.ts",
+    files: [
+      "worker/engine/docker/client.e2e.ts",
+      "worker/engine/docker/attachable-network.e2e.ts",
+      "worker/io/worker.e2e.ts",
+    ],
+    env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_LAB_ENGINE: containerdEngineDirectory },
+    download: downloadContainerdEngine,
   }),
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];

@@ -7,17 +7,30 @@ import { root } from "./step.ts";
  * - `component` files are asynchronous, and test one part against fakes.
  * - `integration` files start clusters, processes or a browser, or use the kernel.
  * - `mocked` files replace modules, which needs Vite's module runner.
+ * - `slow` files are integration tests that only `test:long` runs.
  */
-type Project = "sync" | "component" | "integration" | "mocked";
+type Project = "sync" | "component" | "integration" | "mocked" | "slow";
 
 const integration = /^(daemon|node|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
+
+/** These files are too slow for `npm test`, which must also finish in time on a slow CI host. */
+const slowFiles: readonly string[] = [
+  "daemon/garbage-collector.test.ts",
+  "deploy/examples/monitoring/monitoring.test.ts",
+  "manager/io/rpc/malformed-messages.test.ts",
+  "overlay-net/io/host-variants.test.ts",
+  "test/cluster/transport/slow-link.test.ts",
+  "test/docs/examples.test.ts",
+  "test/parser-limits/cli-parsers.test.ts",
+  "test/parser-limits/parsers.test.ts",
+];
 
 /**
  * Returns the unit test files by project. The project is derived from each file's path and source code, so new files do
  * not need to be listed anywhere.
  */
 export function unitFiles(): Record<Project, string[]> {
-  const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [] };
+  const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [], slow: [] };
   for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {
     files[getProject(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
   }
@@ -25,6 +38,7 @@ export function unitFiles(): Record<Project, string[]> {
 }
 
 function getProject(file: string, source: string): Project {
+  if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
   if (file === "test/model/model.test.ts") return "sync";
