@@ -106,30 +106,20 @@ export const longSuites: readonly Suite[] = [
     files: find("test/e2e/upgrade/*.e2e.ts"),
     env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
   }),
-  suite("containerd", "the worker on a bare engine with containerd's image store", {
-    config: "test/e2e/worker.config.ts",
-    files: [
-      "worker/engine/docker/client.e2e.ts",
-      "worker/engine/docker/attachable-network.e2e.ts",
-      "worker/io/worker.e2e.ts",
-    ],
-    env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_LAB_ENGINE: containerdEngineDirectory },
-    download: downloadContainerdEngine,
-  }),
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];
 
 checkAssignments([...suites, ...longSuites]);
 
-/** These suites already select their own engines. */
-const ownEngineSuites = ["e2e:newer", "e2e:containerd"];
+/** This suite already selects its own engines. */
+const ownEngineSuite = "e2e:newer";
 
 /**
  * All other suites again, on Debian unstable's engine with the containerd image store. `npm run test:long` runs them.
  * SKEIN_LAB_ENGINE selects another engine.
  */
 export const newestEngineSuites: readonly Suite[] = [...suites, ...longSuites]
-  .filter(({ name }) => !ownEngineSuites.includes(name))
+  .filter(({ name }) => name !== ownEngineSuite)
   .map((original) => ({
     ...original,
     name: original.name.replace("e2e:", "newest:"),

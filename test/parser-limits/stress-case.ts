@@ -25,7 +25,7 @@ const middles = [
   ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
   ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
 ];
-/** The subset that `npm test` uses: space, tab, and every sixth entry of `middles`. */
+/** The default subset: space, tab, and every sixth entry of `middles`. */
 const sample = middles.filter((_, index) => index < 2 || index % 6 === 0);
 
 /**
