@@ -131,24 +131,24 @@ test("rotates all keys without packet loss", async () => {
       ...peers.flatMap(({ publicKey, presharedKey }) => [publicKey, presharedKey]),
     ]);
   const before = new Set(await keys());
-  const answered = async (): Promise<number[]> =>
-    [...(await sh("w1", "cat /run/pings")).matchAll(/seq=(\d+)/g)].map(([, number]) => Number(number));
+  // Count the packets in the kernel. WireGuard delivers its queue in one burst, which can overflow the small receive
+  // buffer of BusyBox's ping, so ping would report replies as lost although they reached the container.
+  const readCounter = async (name: string): Promise<number> =>
+    Number(assertPresent((await inTask("w1", `nstat -asz ${name}`)).match(/\d+/)?.[0], name));
   const more = async (): Promise<unknown> => {
-    const count = (await answered()).length;
-    return await eventually("more pings", async () => (await answered()).length > count + 10);
+    const count = await readCounter("IcmpInEchoReps");
+    return await eventually("more pings", async () => (await readCounter("IcmpInEchoReps")) > count + 10);
   };
-  await sh("w1", ": >/run/pings");
   // Keep the ping rate low, because WireGuard queues at most 128 packets. Packets are queued until the new key has
   // reached the peer and the handshake has been retried, which happens after 5 seconds.
-  const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >>/run/pings 2>&1 & echo $!`);
+  const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >/dev/null 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
   await eventually("new keys everywhere", async () => (await keys()).every((key) => !before.has(key)));
   await more();
   await sh("w1", `kill ${ping}`);
-  const numbers = await answered();
-  expect(numbers.length).toBe(Math.max(...numbers) + 1);
   await allReachEachOther();
+  expect(await readCounter("IcmpInEchoReps")).toBe(await readCounter("IcmpOutEchos"));
 });
 
 test("never falls back to plaintext while skeind is down", async () => {
