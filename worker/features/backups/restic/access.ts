@@ -50,6 +50,12 @@ function buildS3Settings({ credentials }: RepositoryAccess, directory: string): 
   };
 }
 
+/**
+ * The environment variable that names the log file of ssh. restic forwards the standard error of ssh, but can exit
+ * before it has forwarded the reason why the connection failed.
+ */
+export const sshLogVariable = "SKEIN_SSH_LOG";
+
 const sftpUrlPattern = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
 const shortSftpUrlPattern = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
 
@@ -93,6 +99,8 @@ function buildSftpSettings(
     env: {},
     // Ignore the exit code of ssh. Some servers close the session without an exit status, and restic 0.14 then fails to
     // create a repository. No errors are lost this way, because the server reports the result of every SFTP request.
-    flags: [`--option=sftp.command=sh -c 'IFS=; ssh -F $0 target -s sftp; exit 0' '${configFile}'`],
+    flags: [
+      `--option=sftp.command=sh -c 'IFS=; ssh -F $0 -E $${sshLogVariable} target -s sftp; exit 0' '${configFile}'`,
+    ],
   };
 }

@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
-import { mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { getErrorMessage } from "../../../../base/error.ts";
 import { getUnshareCommand } from "../../../../base/io/unshare.ts";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
-import { type AccessSettings, buildAccessSettings } from "./access.ts";
+import { type AccessSettings, buildAccessSettings, sshLogVariable } from "./access.ts";
 import {
   formatErrorLine,
   MissingFileError,
@@ -51,6 +51,7 @@ export interface ResticCommand {
 
 const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 const maxErrorLines = 8;
+const maxErrorLineLength = 500;
 
 /**
  * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
@@ -126,6 +127,7 @@ export class Restic {
   async run({ args, volume, input, output, onMessage, mayBeDeleted, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
+    const sshLog = join(this.#directory, randomUUID());
     let hasRetried = false;
     const permanentFailure = new AbortController();
     const formatErrorDetails = (): string => this.#redact(errors.join("; "));
@@ -137,7 +139,7 @@ export class Restic {
       : [];
     const exitCode = await runSupervisedProcess({
       argv: [...confinementArgs, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
-      env: this.#settings.env,
+      env: { ...this.#settings.env, [sshLogVariable]: sshLog },
       cwd: volume === undefined ? "/" : dirname(volume),
       ...(input !== undefined && { input: { fifo: join(this.#directory, randomUUID()), produce: input } }),
       ...(output !== undefined && { output }),
@@ -149,7 +151,7 @@ export class Restic {
       onErrorLine: (line) => {
         const message = parseMessage(line);
         if (message !== undefined) onMessage?.(message);
-        const text = formatErrorLine(line).slice(0, 500);
+        const text = formatErrorLine(line).slice(0, maxErrorLineLength);
         const cause = parseRetryCause(text);
         addErrorLine(errors, cause ?? text);
         if (cause === undefined) return;
@@ -164,7 +166,10 @@ export class Restic {
       },
       signal: AbortSignal.any([signal, permanentFailure.signal]),
     })
-      .finally(() => hasRetried && this.#onRetry?.(undefined))
+      .finally(async () => {
+        if (hasRetried) this.#onRetry?.(undefined);
+        errors.unshift(...(await consumeSshLog(sshLog)));
+      })
       .catch((error: unknown) => {
         // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
         // warnings are the only place where the cause appears.
@@ -182,6 +187,15 @@ export class Restic {
   #redact(text: string): string {
     return this.#secrets.reduce((result, secret) => result.replaceAll(secret, "[redacted]"), text);
   }
+}
+
+/** Returns the last messages in the log file of ssh, and deletes the file. Only SFTP targets have this file. */
+async function consumeSshLog(path: string): Promise<readonly string[]> {
+  const text = await readFile(path, "utf8").catch(() => "");
+  await rm(path, { force: true });
+  const lines: string[] = [];
+  for (const line of text.split("\n")) addErrorLine(lines, formatErrorLine(line).slice(0, maxErrorLineLength));
+  return lines;
 }
 
 /** Adds a line, unless another line already contains it. restic repeats a cause for every file and every retry. */
