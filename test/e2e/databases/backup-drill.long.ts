@@ -166,7 +166,7 @@ test("backs up to an SFTP server only if the server presents the pinned host key
   const add = (hostKey: string): string =>
     `echo "[${address}]:2022 $(cat ${hostKey}.pub)" > known_hosts
     skein backup target add --key-file backup.key --ssh-key user --known-hosts known_hosts nas sftp://backup@${address}:2022//backups`;
-  expect((await shop.attempt("m1", add("other"))).stderr).toContain("Host key verification failed");
+  expect((await shop.attempt("m1", add("other"))).stderr).toMatch(/Host key verification failed: .* --known-hosts/);
   await shop.run("m1", add("host"));
   shop.requireRows(await shop.countRows());
   await shop.run(

@@ -101,6 +101,9 @@ export class MissingFileError extends ResticError {
  */
 export function toPermanentError(command: string, text: string): ResticError | undefined {
   const cause = parseRetryCause(text) ?? "";
+  // restic never reconnects to an SFTP server. It does recover from "client connection lost", which is an HTTP/2 error.
+  if (/(^|: )connection lost$/.test(cause))
+    return new ResticError(command, 1, "the connection to the SFTP server was lost: check the server, and try again");
   if (/access key id.* does not exist|signature.* does not match|InvalidAccessKeyId|SignatureDoesNotMatch/i.test(cause))
     return new ResticError(command, 1, cause);
   if (!/bucket does not exist|NoSuchBucket/i.test(cause)) return undefined;

@@ -7,6 +7,7 @@ import { getUnshareCommand } from "../../../../base/io/unshare.ts";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings, sshLogVariable } from "./access.ts";
+import { getDamagedCachePattern, removeCachedFiles } from "./cache.ts";
 import {
   formatErrorLine,
   MissingFileError,
@@ -52,6 +53,7 @@ export interface ResticCommand {
 const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 const maxErrorLines = 8;
 const maxErrorLineLength = 500;
+const hostKeyError = `Host key verification failed: get the server's key with "ssh-keyscan", check its fingerprint, and pass the file with --known-hosts to "skein backup target add" or "skein backup target update"`;
 
 /**
  * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
@@ -73,6 +75,7 @@ export class Restic {
   readonly minorVersion: number;
   readonly location: Pick<RepositoryAccess, "targetUrl" | "path">;
   readonly #directory: string;
+  readonly #cacheDirectory: string;
   readonly #settings: AccessSettings;
   readonly #secrets: readonly string[];
   readonly #onRetry: ResticOptions["onRetry"];
@@ -97,7 +100,7 @@ export class Restic {
         RESTIC_CACHE_DIR: options.cacheDirectory,
         RESTIC_PROGRESS_FPS: "1",
       };
-      return new Restic({ minorVersion, directory, settings: { ...settings, env }, access, onRetry: options.onRetry });
+      return new Restic({ minorVersion, directory, settings: { ...settings, env }, access, options });
     } catch (error) {
       await rm(directory, { recursive: true, force: true });
       throw error;
@@ -109,9 +112,10 @@ export class Restic {
     readonly directory: string;
     readonly settings: AccessSettings;
     readonly access: RepositoryAccess;
-    readonly onRetry: ResticOptions["onRetry"];
+    readonly options: ResticOptions;
   }) {
-    this.#onRetry = parts.onRetry;
+    this.#onRetry = parts.options.onRetry;
+    this.#cacheDirectory = parts.options.cacheDirectory;
     this.minorVersion = parts.minorVersion;
     this.#directory = parts.directory;
     this.#settings = parts.settings;
@@ -127,6 +131,7 @@ export class Restic {
   async run({ args, volume, input, output, onMessage, mayBeDeleted, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
+    const damagedFiles: string[] = [];
     const sshLog = join(this.#directory, randomUUID());
     let hasRetried = false;
     const permanentFailure = new AbortController();
@@ -152,6 +157,8 @@ export class Restic {
         const message = parseMessage(line);
         if (message !== undefined) onMessage?.(message);
         const text = formatErrorLine(line).slice(0, maxErrorLineLength);
+        const damagedFile = getDamagedCachePattern(text);
+        if (damagedFile !== undefined) damagedFiles.push(damagedFile);
         const cause = parseRetryCause(text);
         addErrorLine(errors, cause ?? text);
         if (cause === undefined) return;
@@ -169,6 +176,7 @@ export class Restic {
       .finally(async () => {
         if (hasRetried) this.#onRetry?.(undefined);
         errors.unshift(...(await consumeSshLog(sshLog)));
+        await removeCachedFiles(this.#cacheDirectory, damagedFiles);
       })
       .catch((error: unknown) => {
         // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
@@ -193,6 +201,8 @@ export class Restic {
 async function consumeSshLog(path: string): Promise<readonly string[]> {
   const text = await readFile(path, "utf8").catch(() => "");
   await rm(path, { force: true });
+  // The advice that ssh prints refers to a temporary file.
+  if (text.includes("Host key verification failed")) return [hostKeyError];
   const lines: string[] = [];
   for (const line of text.split("\n")) addErrorLine(lines, formatErrorLine(line).slice(0, maxErrorLineLength));
   return lines;

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
+import { toPermanentError } from "./output.ts";
 import { Restic } from "./restic.ts";
 
 test("reports why ssh failed, even if restic exits before it forwards the message", async () => {
@@ -32,4 +33,11 @@ test("reports why ssh failed, even if restic exits before it forwards the messag
     new RegExp(`Connection closed by 127.0.0.1 port ${port}; .*unable to start the sftp session`),
   );
   expect(readdirSync(secretDirectory, { recursive: true })).toEqual(files);
+});
+
+test("stops restic's retries after a lost SFTP connection, but not after a lost S3 connection", () => {
+  const classify = (cause: string) =>
+    toPermanentError("backup", `Save(<data/1a2b>) returned error, retrying after 1s: ${cause}`);
+  expect(classify("Write: connection lost")?.message).toContain("the connection to the SFTP server was lost");
+  expect(classify("client.PutObject: http2: client connection lost")).toBeUndefined();
 });
