@@ -232,6 +232,19 @@ test("reports that the last good backup is missing, instead of reporting that th
   expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
 });
 
+test("warns if the list has only backups that are older than the last good backup", async () => {
+  const getWarnings = async () => (await get("/backups/snapshots?service=shop_db&warnings=true")).Warnings;
+  expect(await getWarnings()).toEqual([]);
+  const { snapshots } = target;
+  target.snapshots = snapshots.map(({ id, tags }) => ({
+    id,
+    tags: tags.map((tag) => tag.replace(/^time=\d+/, "time=2000")),
+  }));
+  const warnings = await getWarnings();
+  target.snapshots = snapshots;
+  expect(warnings).toEqual([expect.stringMatching(/the last good backup of shop_db.1, from .*, is missing/)]);
+});
+
 test("lists a worker's own directory without sending the password to that worker, unless it is outdated", async () => {
   const viewer: Caller = { name: "guest", role: "view", stacks: ["shop"] };
   const list = async (name: string) =>

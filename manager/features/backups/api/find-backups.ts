@@ -19,7 +19,7 @@ import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
-import { findLastNode, listVolumes } from "../../../operations/replica.ts";
+import { findLastNode, listVolumes, type Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import { type RepositoryContent, readDirectories } from "./directories.ts";
 import { findManagerNode, readRepository } from "./repositories.ts";
@@ -126,6 +126,20 @@ export function describeUnreadNodes(view: View, { target, unreadNodeIds }: Backu
 /** Returns the likely cause, or the fix, for a recorded backup that the listing lacks. */
 export function explainMissingBackups(view: View, listing: BackupListing): string {
   return describeUnreadNodes(view, listing) ?? getMissingBackupAdvice(listing.target.url);
+}
+
+/** Returns a message if the listing lacks the last successful backup, for example because a share is not mounted. */
+export function describeMissingBackup(
+  view: View,
+  listing: BackupListing,
+  { service, slot }: Replica,
+): string | undefined {
+  const { target, backups } = listing;
+  const schedule = view.backupSchedule(service.id);
+  const time = schedule?.target === target.id ? schedule.slots[slot]?.lastGoodAt : undefined;
+  if (time === undefined || backups.some((backup) => backup.slot === slot && backup.time >= time)) return undefined;
+  const subject = `the last good backup of ${service.spec.Name}.${slot}, from ${new Date(time).toISOString()}`;
+  return `${subject}, is missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
 }
 
 export function toBackupSummary(view: View, backup: StoredBackup, listing: BackupListing): BackupSummary {

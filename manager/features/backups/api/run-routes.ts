@@ -36,7 +36,7 @@ import {
 import { describeFailedVerification } from "../verification.ts";
 import {
   type BackupListing,
-  explainMissingBackups,
+  describeMissingBackup,
   hasService,
   listBackupRuns,
   listHolders,
@@ -194,16 +194,6 @@ function requireReadableBackup(
   throw precondition(
     `backup ${backup.id} is in ${listing.target.url} on node ${holder}, but not on node ${name}: mount the storage on ${name}; if each node has its own directory, select another backup with --backup, or ${move}`,
   );
-}
-
-/** Returns a message if the listing lacks the last successful backup, for example because a share is not mounted. */
-function describeMissingBackup(view: View, listing: BackupListing, { service, slot }: Replica): string | undefined {
-  const { target, backups } = listing;
-  const schedule = view.backupSchedule(service.id);
-  const time = schedule?.target === target.id ? schedule.slots[slot]?.lastGoodAt : undefined;
-  if (time === undefined || backups.some((backup) => backup.slot === slot && backup.time >= time)) return undefined;
-  const subject = `the last good backup of ${service.spec.Name}.${slot}, from ${new Date(time).toISOString()}`;
-  return `${subject}, is missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
 }
 
 /**

@@ -22,10 +22,12 @@ import { findByIdOrName } from "../../../api/find.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
+import { listSlots } from "../../../operations/slots.ts";
 import { listKnownRepositories } from "../known-repositories.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 import {
   type BackupListing,
+  describeMissingBackup,
   describeUnreadNodes,
   explainMissingBackups,
   listBackupRuns,
@@ -150,8 +152,19 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
   if (!parseLenientBoolean(query, "warnings")) return json(200, Backups);
-  const Warnings = [describeUnreadNodes(view, listing) ?? [], describeRemovedServices(listing) ?? []].flat();
+  const Warnings = [
+    describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
+    describeRemovedServices(listing) ?? [],
+  ].flat();
   return json(200, { Backups, Warnings } satisfies BackupList);
+}
+
+/** restic omits a damaged snapshot from its list, so the list alone would look normal. */
+function describeMissingBackups(view: View, listing: BackupListing, key: string | undefined): readonly string[] {
+  const row = listVisibleServices(view).find(({ id, spec }) => id === key || spec.Name === key);
+  if (row === undefined) return [];
+  const service = getServingService(row);
+  return listSlots(view, service).flatMap((slot) => describeMissingBackup(view, listing, { service, slot }) ?? []);
 }
 
 /** A renamed service does not inherit dumps, so its list is empty although its backups exist. */
