@@ -62,12 +62,15 @@ function mayBeDamaged(view: View, run: BackupRun): boolean {
 /** Returns the fix for a run that has failed because of damage. */
 export function explainDamage(run: BackupRun, error: string): string | undefined {
   if (!isRepositoryDamaged(error)) return undefined;
+  // All backups share the index, and restic can recreate it from the data files.
+  if (error.includes("<index/"))
+    return `the index of repository ${run.repository} is damaged: run "restic rebuild-index" on it (see "skein backup password --help"), and try again`;
   const restoreFix = run.step === "restore" ? "to restore, select another backup with --backup; " : "";
   return `the repository is damaged: ${restoreFix}${formatDamageFix(run)}`;
 }
 
 export function formatDamageFix({ repository, target }: RunSubject): string {
-  return `when you no longer need to restore from it, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up all of its services again`;
+  return `if you can repair it, the next backup checks it again; otherwise, when you no longer need to restore from it, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up all of its services again`;
 }
 
 /** Returns a warning for a new backup while the cause of an earlier failure may still exist. */

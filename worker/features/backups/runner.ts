@@ -273,6 +273,7 @@ export class BackupRunner {
         }
         case "commit": {
           if (job.readsBack === true) await repository.readBack(job.snapshotIds);
+          else await repository.checkIndex();
           await repository.commit(job.snapshotIds);
           return job.checksRepository === true ? { isIntact: await repository.check() } : {};
         }

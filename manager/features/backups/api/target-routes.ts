@@ -87,7 +87,7 @@ async function checkTarget(manager: ManagerBackend, target: TargetSettings, sign
       .list({ target, path: clusterRepositoryPath, tags: [], nodeId }, signal);
   } catch (error) {
     if (signal.aborted) throw error;
-    const reason = `failed to read the backup target: ${getErrorMessage(error)}; to add it anyway, use --skip-check`;
+    const reason = `failed to read the backup target: ${getErrorMessage(error)}; to save the settings anyway, use --skip-check`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
 }

@@ -295,7 +295,9 @@ describe("verification", () => {
     const commit = (isIntact) => report(simulation.wait(hourMs).backUp(), "commit", { state: "complete", isIntact });
     const failure = { state: "failed", error: `restic restore failed with exit code 1: ${cause}` };
     expect(report(simulation.restore("restoreService", "w1"), "restore", failure).error).toMatch(
-      /is damaged: .*--backup.*--create-repository/,
+      failure.error.includes("<index/")
+        ? /is damaged: run "restic rebuild-index"/
+        : /is damaged: .*--backup.*--create-repository/,
     );
     for (const isIntact of [false, undefined, true]) {
       expect(listProblems(simulation)).toEqual(["The backup repository of db is damaged"]);

@@ -2,14 +2,13 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { BackupNode } from "../test/node.ts";
 
-/** Damages a repository file before the node has cached it. */
-async function damageFile(kind: string, damage: (content: Buffer) => Buffer) {
+async function damageFile(kind: string, damage: (content: Buffer) => Buffer, { isCached = false } = {}) {
   const node = await BackupNode.create();
   onTestFinished(() => node.close());
   writeFileSync(node.path("data", "rows"), "orders");
   const backUp = () => node.run({ kind: "volumes", volumes: [{ name: "data", tags: ["kept"] }] });
   await backUp();
-  rmSync(`${node.directory}/state/cache`, { recursive: true });
+  if (!isCached) rmSync(`${node.directory}/state/cache`, { recursive: true });
   const file = `${node.repository}/${kind}/${readdirSync(`${node.repository}/${kind}`)[0]}`;
   const content = readFileSync(file);
   const replace = (bytes: Buffer) => {
@@ -35,4 +34,18 @@ test("backs up again after an index file was repaired on the target", async () =
   expect(await backUp()).toMatchObject({ state: "failed" });
   repair();
   expect(await backUp()).toMatchObject({ state: "complete" });
+});
+
+test("does not complete a backup while the cache hides a damaged index, and completes it after rebuild-index", async () => {
+  const { node, backUp } = await damageFile("index", (content) => content.fill("X", 100, 108), { isCached: true });
+  const { snapshotIds } = await backUp();
+  expect(await node.run({ kind: "commit", snapshotIds })).toMatchObject({
+    state: "failed",
+    error: expect.stringMatching(/<index.*invalid data returned/),
+  });
+  await node.restic("rebuild-index");
+  expect(await node.run({ kind: "commit", snapshotIds, readsBack: true, checksRepository: true })).toMatchObject({
+    state: "complete",
+    isIntact: true,
+  });
 });

@@ -162,8 +162,17 @@ export class Repository {
     // A committed snapshot has a new ID, so a repeated job skips it.
     for (const { id } of (await this.list([])) ?? []) {
       if (!ids.some((prefix) => id.startsWith(prefix))) continue;
-      await this.dump(id, "", new Writable({ write: (_chunk, _encoding, done) => done() }), this.#options.signal);
+      await this.dump(id, "", discardOutput(), this.#options.signal);
     }
+  }
+
+  /** Throws if an index file on the target is damaged. The cache hides this from a backup, but every restore would fail. */
+  async checkIndex(): Promise<void> {
+    const { restic, signal } = this.#options;
+    // The command takes a lock, because a prune replaces the index files.
+    await this.retryWhileLocked(() =>
+      restic.run({ args: ["list", "blobs", "--no-cache"], output: discardOutput(), signal }),
+    );
   }
 
   /** Reads all data of the repository. Returns false if any of it is damaged or cannot be read. */
@@ -315,6 +324,10 @@ export class Repository {
   #run(args: readonly string[]): Promise<string> {
     return this.#options.restic.run({ args, signal: this.#options.signal });
   }
+}
+
+function discardOutput(): Writable {
+  return new Writable({ write: (_chunk, _encoding, done) => done() });
 }
 
 function requireValidSnapshotId(id: string): string {

@@ -53,7 +53,7 @@ export interface ResticCommand {
 const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 const maxErrorLines = 8;
 const maxErrorLineLength = 500;
-const hostKeyError = `Host key verification failed: get the server's key with "ssh-keyscan", check its fingerprint, and pass the file with --known-hosts to "skein backup target add" or "skein backup target update"`;
+const hostKeyError = `Host key verification failed: get the server's key with "ssh-keyscan -p PORT HOST", check its fingerprint, and pass the file with --known-hosts to "skein backup target add" or "skein backup target update"`;
 
 /**
  * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
