@@ -289,7 +289,7 @@ export function isOutOfSpace(error: string): boolean {
 
 const damagePatterns = [
   /ciphertext verification failed|nonce is invalid|invalid data returned|invalid hash|not found in (repository|index)/,
-  /packs from index missing|index is not complete/,
+  /packs from index missing|index is not complete|Unknown blob [0-9a-f]/,
   /(StreamPack|<(data|index)\/\w+>)[^;]{0,500}(does not exist|no such file|EOF)/,
 ];
 

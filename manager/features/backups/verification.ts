@@ -70,7 +70,7 @@ export function explainDamage(run: BackupRun, error: string): string | undefined
 }
 
 export function formatDamageFix({ repository, target }: RunSubject): string {
-  return `if you can repair it, the next backup checks it again; otherwise, when you no longer need to restore from it, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up all of its services again`;
+  return `try "restic rebuild-index" (see "skein backup password --help"), and make a backup, which checks the repository again; if the damage remains and you no longer need to restore from it, rename its directory ${repository}, run "skein backup target update --create-repository ${repository} ${target}", and back up all of its services again`;
 }
 
 /** Returns a warning for a new backup while the cause of an earlier failure may still exist. */

@@ -283,6 +283,7 @@ describe("verification", () => {
     "decrypting blob 40f6 failed: ciphertext verification failed",
     "ignoring error for /_data/big: StreamPack: file does not exist",
     "packs from index missing in repo",
+    "Unknown blob 579dc9292eeb",
     "load <index/7305ea82e9>: invalid data returned",
   ])("checks every backup until the whole repository is intact after %s", (cause) => {
     const simulation = withBackup();
@@ -297,7 +298,7 @@ describe("verification", () => {
     expect(report(simulation.restore("restoreService", "w1"), "restore", failure).error).toMatch(
       failure.error.includes("<index/")
         ? /is damaged: run "restic rebuild-index"/
-        : /is damaged: .*--backup.*--create-repository/,
+        : /is damaged: .*--backup.*rebuild-index.*--create-repository/,
     );
     for (const isIntact of [false, undefined, true]) {
       expect(listProblems(simulation)).toEqual(["The backup repository of db is damaged"]);
