@@ -23,7 +23,8 @@ export const compressions: readonly Compression[] = [
 
 async function decompressGzip(source: AsyncIterable<Buffer>, onData: DataHandler): Promise<number> {
   const decompressor = createGunzip({ chunkSize });
-  await pipeline(source, decompressor, (chunks: AsyncIterable<Buffer>) => consume(chunks, onData));
+  // Padding ends the output before the input. Since Node.js 24.23, the default iterator destroys the stream at that point.
+  await pipeline(source, decompressor, () => consume(decompressor.iterator({ destroyOnReturn: false }), onData));
   return decompressor.bytesWritten;
 }
 

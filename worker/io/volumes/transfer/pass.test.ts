@@ -28,7 +28,7 @@ async function transfer(source: VolumeDirectory, target: VolumeDirectory): Promi
     source,
     paths,
     async (step) => {
-      const [local, remote] = duplexPair();
+      const [local, remote] = duplexPair({ autoDestroy: false }); // The same option as in `ChannelStream`.
       receiveChanges(target, remote, { step, isFinal: true, hasHoles, hasHugeFile }, signal).then(
         () => remote.end(),
         (error: Error) => local.destroy(error),
