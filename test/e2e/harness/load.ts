@@ -34,8 +34,9 @@ for (let iteration = 0; !stopping; iteration += 1) {
   }
   await new Promise((resolve) => setTimeout(resolve, Number(pauseMs)));
 }
-console.log(JSON.stringify({ answered, uncounted, failures, lastAnswerAt, clients: [...clients] }));
-process.exit(0);
+const report = JSON.stringify({ answered, uncounted, failures, lastAnswerAt, clients: [...clients] });
+// Exiting before the write has finished would truncate a report with many failures.
+process.stdout.write(`${report}\n`, () => process.exit(0));
 
 function get(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
