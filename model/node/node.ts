@@ -82,6 +82,9 @@ export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
   return status.state === "down" || status.state === "disconnected";
 }
 
+/** The status message of a node that has announced a restart. The next leader reads it, so it must not change. */
+export const restartingMessage = "skeind is restarting";
+
 export interface NodeStatus {
   /**
    * `disconnected` applies only to a manager that is waiting for its unlock key. Its worker component still has a

@@ -3,7 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits, times } from "../../../base/limit.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
-import type { NodeStatus } from "../../../model/node/node.ts";
+import { type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
 import {
   parseDataPathAddress,
   parseDescription,
@@ -179,7 +179,7 @@ export class Session {
     else if (reports != null) this.#handleReports(reports);
     else if (reply != null) this.queryClient.handleReply(reply);
     else if (unable != null) this.#observe(this.#buildDisconnectStatus("down", sanitizeText(unable.reason ?? "")));
-    else if (restarting != null) this.#observe(this.#buildDisconnectStatus("unknown", "skeind is restarting"));
+    else if (restarting != null) this.#observe(this.#buildDisconnectStatus("unknown", restartingMessage));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
     else if (fragment == null)
       this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });

@@ -296,6 +296,18 @@ describe("a new leader", () => {
       expect(await states(5_800)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
     });
 
+    test("waits the full 15 seconds for a node that announced a restart to the previous leader", async () => {
+      await succeed({});
+      await loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "unknown", message: "skeind is restarting" });
+      loop.stop();
+      await run;
+      loop = getLoop({ clock: { now: realClock.now, monotonic: () => time } });
+      run = loop.run();
+      await seen("w1");
+      expect(await states(14_900)).toMatchObject({ m1: "unknown" });
+      expect(await states(15_200)).toMatchObject({ m1: "down" });
+    });
+
     test("does not time out a reconnected node while other nodes are still reconnecting", async () => {
       await succeed({});
       await states(200);

@@ -8,7 +8,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import type { Node } from "../../../model/node/node.ts";
+import { type Node, restartingMessage } from "../../../model/node/node.ts";
 import { RaftError } from "../../../raft/io/errors.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ManagerFeature } from "../../features/feature.ts";
@@ -191,7 +191,10 @@ export class LeaderLoop {
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
       unknownStatusInputs.push(createInternalInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
     }
-    const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (needsLongerGrace ? times.lateLeaderGraceFactor : 1);
+    const periodMs = this.heartbeatMs * (needsLongerGrace ? times.lateLeaderGraceFactor : 1);
+    // A leader that restarts needs as much time as any other node, but its lease was lost with its leadership.
+    const isAnyRestarting = expectedNodeIds.some((id) => store.state.node(id)?.status?.message === restartingMessage);
+    const timeoutMs = Math.max(periodMs, isAnyRestarting ? times.restartingHeartbeatMs : 0) * times.heartbeatGrace;
     const maxTimeoutMs = timeoutMs * times.reconnectGraceFactorMax;
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
