@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { BlobFetcher } from "../../../worker/features/images/store/fetcher.ts";
+import { Replicator } from "../../../worker/features/images/store/replicator.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
@@ -18,6 +19,17 @@ afterEach(() => void vi.restoreAllMocks());
 
 const getTagged = async (client: PushClient): Promise<string | undefined> =>
   (await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest;
+
+/** Keeps the nodes from noticing and reporting uploaded blobs until the returned function is called. */
+function delayReports(): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { check } = Replicator.prototype;
+  vi.spyOn(Replicator.prototype, "check").mockImplementation(async function (this: Replicator) {
+    await promise;
+    await check.call(this);
+  });
+  return resolve;
+}
 
 test("keeps the old tag if the leader fails while it has the only copy of a layer, and needs only that layer in the next push", async () => {
   const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
@@ -58,7 +70,23 @@ test("keeps the old tag if the leader fails while it has the only copy of a laye
   expect(retried.status, retried.body.message).toBe(409);
   expect(await getTagged(client)).toBe(old);
   expect(await client.listMissing(["base", "new"])).toEqual(["new"]);
-  expect(await client.push("app:1", ["base", "new"])).toBe(await getTagged(client));
+
+  // The next push begins while the leader still has the download errors of the interrupted push.
+  const getImage = () =>
+    [follower, third]
+      .flatMap(({ node }) => [...(node.presumedLeader()?.manager.view().images() ?? [])])
+      .find(({ id }) => id !== old);
+  const stagedAt = getImage()?.owners[0]?.at;
+  const sendReports = delayReports();
+  await client.uploadMissing(["base", "new"]);
+  const next = commit();
+  await until("the old errors on the image that was staged again", async () => {
+    const image = getImage();
+    return image?.owners[0]?.at !== stagedAt && (image?.failures !== undefined || image?.seeds === undefined);
+  });
+  sendReports();
+  expect(await next).toMatchObject({ status: 200, body: { Digest: getImage()?.id } });
+  expect(await getTagged(client)).toBe(getImage()?.id);
   expect([hasLayer(follower, "new"), hasLayer(third, "new")]).toEqual([true, true]);
 }, 120_000);
 

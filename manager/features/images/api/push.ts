@@ -139,8 +139,9 @@ async function waitForCopies(
   { stack, digest, name, seeds }: PushTarget,
   requestSignal: AbortSignal,
 ): Promise<CopyResult> {
-  // A repeated push has no seeds if a node already has a complete copy. That node can fail too.
-  const sources = [...seeds, ...(manager.view().image(digest)?.holders ?? [])];
+  // A repeated push has no seeds if a node already has a complete copy. That node can fail too. A push with seeds does
+  // not depend on the holders, which may include a node that failed during an earlier push.
+  const sources = seeds.length > 0 ? seeds : (manager.view().image(digest)?.holders ?? []);
   const watchController = new AbortController();
   const changes = manager.watch(AbortSignal.any([requestSignal, watchController.signal]))[Symbol.asyncIterator]();
   let failureTimer: NodeJS.Timeout | undefined;
