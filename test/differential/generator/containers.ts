@@ -73,6 +73,8 @@ const start = onContainer("stopped", (container, scenario) => {
 });
 
 const restart = onContainer("running", (container, scenario) => {
+  // Docker Engine 20.10 sometimes removes a `--rm` container during a restart, even without Skein or Swarm.
+  if (container.isRunning && container.isAutoRemoved) return undefined;
   markStarted(container, scenario);
   return `docker restart ${container.name}`;
 });

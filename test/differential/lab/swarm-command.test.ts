@@ -25,6 +25,11 @@ test.each([
   expect(await getCommands(line, [timeout])).toEqual([0, line, repeated]);
 });
 
+test("starts a container again if Swarm lost its network between the stop and the start", async () => {
+  const line = "docker stop a && docker rename a b && docker start b";
+  expect(await getCommands(line, ["network net not found"])).toEqual([0, line, "docker start b"]);
+});
+
 test("does not retry a command after any other error", async () => {
   expect(await getCommands("docker start box", ["network net not found"])).toEqual([125, "docker start box"]);
 });
