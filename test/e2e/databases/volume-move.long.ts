@@ -72,8 +72,17 @@ function untilMove(service: string, isReached: (move: ServiceMove) => boolean): 
 const hasEnded = ({ EndedAt }: ServiceMove): boolean => EndedAt !== undefined;
 const readAcks = (): string[] => splitLines(readFileSync(`${shared}/acks`, "utf8").trim());
 
+/** Ignores the task that a failed move has asked to stop, because it keeps running until its skeind is back. */
+function findCurrentContainer(host: string): Promise<string> {
+  return eventually(`the current task of lite on ${host}`, async () => {
+    const task = await docker("m1", "service", "ps", "-q", "--no-trunc", "--filter", "desired-state=running", "lite");
+    if (task === "") return undefined;
+    return (await engine(host, "ps", "-q", "--filter", `label=com.docker.swarm.task.id=${task}`)) || undefined;
+  });
+}
+
 async function checkSqlite(host: string): Promise<void> {
-  const container = await findContainer(host, "lite");
+  const container = await findCurrentContainer(host);
   const before = readAcks().length;
   await eventually("more SQLite transactions", async () => readAcks().length > before + 5);
   const acknowledged = readAcks();

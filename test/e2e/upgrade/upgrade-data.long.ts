@@ -75,6 +75,8 @@ async function fetchStatuses(): Promise<string> {
 }
 
 async function upgrade(host: string): Promise<void> {
+  // A backup in `stop` mode can be complete before its task has started again.
+  await forEachStack((stack) => exec(stack, "true"));
   const before = await listContainers();
   await lab.stopAgent(host);
   await lab.start(host);
