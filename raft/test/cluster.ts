@@ -30,6 +30,12 @@ export class Recorder implements StateMachine {
 
 export type Overrides = Partial<Omit<RaftOptions, "address" | "stateMachine">>;
 
+/**
+ * Frequent heartbeats keep the tests fast. The election timeout is one second, as in production, because a shorter
+ * timeout can expire during an fsync on a busy disk, which aborts elections and leadership transfers.
+ */
+const defaultTiming = { tickMs: 20, electionTicks: 50 } as const;
+
 /** One member and its gRPC server. As in a daemon, the server keeps running when the member restarts. */
 export class TestMember {
   readonly id: number;
@@ -58,7 +64,7 @@ export class TestMember {
       directory: this.directory,
       stateMachine: this.recorder,
       channelCredentials: () => grpc.credentials.createInsecure(),
-      tickMs: 20,
+      ...(overrides.tickMs === undefined ? defaultTiming : {}),
       segmentBytes: 256 * 1024,
       onFatal: (error) => this.fatal.push(error),
       log: (_level, message, fields) => {
