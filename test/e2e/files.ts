@@ -21,20 +21,15 @@ export const clusterFiles = toPaths([
 /** These files run on a second cluster, which starts without the demo stack. */
 export const featureFiles = toPaths([
   "networking/zero-downtime",
-  "networking/container-addresses",
   "networking/broken-mesh",
   "monitoring/follow-logs",
   "services/redeploy",
   "images/build",
   "security/audit",
-  "security/autolock",
   "security/remote-api",
   "security/roles",
-  "security/ca-rotation",
   "networking/connect",
   "networking/dns-records",
-  "networking/encryption",
-  "networking/standalone-containers",
   "services/volumes",
   "services/volume-move",
   "ingress/https",
@@ -60,6 +55,11 @@ export const variationFiles = toPaths([
   "networking/local-networks",
   "monitoring/dashboard",
   "security/read-only-socket",
+  "networking/container-addresses",
+  "security/autolock",
+  "security/ca-rotation",
+  "networking/encryption",
+  "networking/standalone-containers",
 ]);
 
 /** Files that start their own lab. */

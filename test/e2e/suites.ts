@@ -63,11 +63,6 @@ export const suites: readonly Suite[] = [
       await previousSkeind();
     },
   }),
-  suite("newer", "clusters on newer engines, with both image stores", {
-    config: "test/e2e/newer.config.ts",
-    files: find("test/e2e/newer-engine/*.e2e.ts"),
-    download: () => downloadNewerEngine().then(downloadContainerdEngine),
-  }),
 ];
 
 /**
@@ -84,7 +79,7 @@ export const longSuites: readonly Suite[] = [
     files: operationsFiles,
     env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
   }),
-  suite("variations", "update orders, IPv6, DNS limits, the dashboard", {
+  suite("variations", "update orders, IPv6, DNS limits, encryption, CA rotation, the dashboard", {
     config: "test/e2e/vitest.config.ts",
     files: variationFiles,
     env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1" },
@@ -105,6 +100,11 @@ export const longSuites: readonly Suite[] = [
     config: "test/e2e/upgrade.config.ts",
     files: find("test/e2e/upgrade/*.e2e.ts"),
     env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
+  }),
+  suite("newer", "clusters on newer engines, with both image stores", {
+    config: "test/e2e/newer.config.ts",
+    files: find("test/e2e/newer-engine/*.e2e.ts"),
+    download: () => downloadNewerEngine().then(downloadContainerdEngine),
   }),
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];

@@ -19,10 +19,14 @@ const slowFiles: readonly string[] = [
   "deploy/examples/monitoring/monitoring.test.ts",
   "manager/io/rpc/malformed-messages.test.ts",
   "overlay-net/io/host-variants.test.ts",
+  "raft/io/snapshot/transfer.test.ts",
+  "test/cluster/services/standby.test.ts",
+  "test/cluster/services/volume-move.test.ts",
   "test/cluster/transport/slow-link.test.ts",
   "test/docs/examples.test.ts",
   "test/parser-limits/cli-parsers.test.ts",
   "test/parser-limits/parsers.test.ts",
+  "worker/features/backups/restic/deleted-files.test.ts",
 ];
 
 /**
