@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import type { Host } from "../../../cli/machine/host.ts";
 import type { NodeApi } from "../../../cli/machine/node-api.ts";
 import { importObjects } from "../../../cli/takeover/import.ts";
@@ -37,13 +38,16 @@ let vm: Vm | undefined;
 let takeover: Takeover;
 
 function createApi(port: number): NodeApi {
-  const send = async (method: string, path: string, body?: unknown) => {
+  const request = async (method: string, path: string, body?: unknown) => {
     const headers = { "content-type": "application/json", connection: "close" };
     const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers, body: JSON.stringify(body) });
     const text = await response.text();
     if (!response.ok) throw new ApiError(response.status, text);
     return JSON.parse(text || "null");
   };
+  // Concurrent connections can hang, because QEMU's port forwarding has a listen backlog of 1, and socat has one of 5.
+  const queue = new KeyedQueue();
+  const send: typeof request = (...args) => queue.run("api", new AbortController().signal, () => request(...args));
   return {
     get: (path) => send("GET", path),
     post: (path, body) => send("POST", path, body),
