@@ -27,7 +27,8 @@ test("stops, starts and restarts a stack, and keeps the dialog open until the ta
     await dialog.waitFor({ state: "detached" });
   };
   await confirm("Stop", () => listStopped().every(Boolean));
-  expect(await page.getByRole("button", { name: "Restart" }).count()).toBe(0);
+  // The buttons follow the live updates, which can arrive after the dialog's own requests have finished.
+  await page.getByRole("button", { name: "Restart" }).waitFor({ state: "detached" });
   await confirm("Start", () => !listStopped().some(Boolean));
   await confirm("Restart", () => planned.rows.serviceByName("shop_web")?.spec.TaskTemplate.ForceUpdate === 1);
   await page.setViewportSize({ width: 390, height: 844 });
