@@ -25,9 +25,11 @@ test.each([
   expect(await getCommands(line, [timeout])).toEqual([0, line, repeated]);
 });
 
-test("starts a container again if Swarm lost its network between the stop and the start", async () => {
-  const line = "docker stop a && docker rename a b && docker start b";
-  expect(await getCommands(line, ["network net not found"])).toEqual([0, line, "docker start b"]);
+test.each([
+  ["docker stop a && docker rename a b && docker start b", "docker start b"],
+  ["docker restart a", "docker restart a"],
+])("starts the container again if Swarm lost its network during `%s`", async (line, repeated) => {
+  expect(await getCommands(line, ["network net not found"])).toEqual([0, line, repeated]);
 });
 
 test("does not retry a command after any other error", async () => {

@@ -8,7 +8,7 @@ const attemptsMax = 3;
  * background. This races with an immediate start (docker/for-linux#888).
  */
 function hasLostNetwork(line: string, { stderr }: Output): boolean {
-  return /^docker stop .* && docker start /.test(line) && /network \S+ not found/.test(stderr);
+  return /^docker (restart|stop .* && docker start) /.test(line) && /network \S+ not found/.test(stderr);
 }
 
 /**
