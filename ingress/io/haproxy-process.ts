@@ -16,6 +16,8 @@ export interface HaproxyProcessOptions {
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
+/** `PF_KTHREAD` in the flags of `/proc/PID/stat`. */
+const kernelThreadFlag = 0x20_0000;
 const pollIntervalMs = 10;
 const stateChangeTimeoutMs = 30_000;
 /** HAProxy does not inherit skeind's environment variables, because they can contain credentials. */
@@ -53,8 +55,11 @@ export class HaproxyProcess {
     const pid = Number.parseInt(await readFile(this.#pidFile, "utf8").catch(() => ""), 10);
     // Verify the command line of the process. The PID may have been reused, and HAProxy's unprivileged user could have
     // written any PID to the file.
-    const commandLine = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
-    return commandLine.split("\0").includes(this.#options.configFile) ? pid : undefined;
+    return (await this.#isRunning(pid)) ? pid : undefined;
+  }
+
+  async #isRunning(pid: number): Promise<boolean> {
+    return (await readCommandLine(pid)).includes(this.#options.configFile);
   }
 
   /** Returns HAProxy's error messages for the configuration file, or undefined if it is valid. */
@@ -117,8 +122,10 @@ export class HaproxyProcess {
   async stop(): Promise<void> {
     const master = await this.findMaster();
     if (master === undefined) return;
+    const worker = await this.findWorker();
     await waitUntil("stop", async () => {
-      if ((await this.findMaster()) === undefined) return true;
+      // A master that has only just started or reloaded can exit before its worker, which still listens on the ports.
+      if ((await this.findMaster()) === undefined) return worker === undefined || !(await this.#isRunning(worker));
       sendSignal(master, "SIGTERM"); // Resend the signal on every poll, because the master ignores signals during a reload.
       return false;
     });
@@ -179,6 +186,24 @@ function getCommandLine(
   ];
   const [command = binary, ...args] = [...(dropPrivilegesCommand ?? []), binary, "-f", configFile, ...flags];
   return { command, args };
+}
+
+/**
+ * Returns the arguments of a process, or an empty list once it has exited. Linux also reports an empty command line
+ * during `execve`, which the master calls on every reload, and while an exiting process still has its sockets open.
+ * This function waits for those transitions to finish.
+ */
+function readCommandLine(pid: number): Promise<readonly string[]> {
+  const read = (file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "");
+  return waitUntil("finish reloading or exiting", async () => {
+    const commandLine = await read("cmdline");
+    if (commandLine !== "") return commandLine.split("\0");
+    const stat = await read("stat");
+    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    const [state, flags, threads] = [fields[0], Number(fields[6]), Number(fields[17])];
+    const hasExited = stat === "" || (state === "Z" && threads <= 1);
+    return hasExited || (flags & kernelThreadFlag) !== 0 ? [] : false;
+  });
 }
 
 /** Sends a signal, unless the process has exited since it was found. */
