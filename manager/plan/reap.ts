@@ -16,6 +16,7 @@ import type { PlanContext } from "./index/plan-context.ts";
 import { getSlotKey } from "./index/slot.ts";
 import { getVolumeNodesToSave } from "./place/volume-affinity.ts";
 import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
+import { isUpdateTask } from "./reconcile/update-tasks.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
@@ -141,5 +142,5 @@ function findRequiredTask(service: Service, history: readonly Task[]): Task | un
     return history.find((task) => task.jobIteration === jobIteration && task.status.state === "complete");
   }
   if (updateStatus === undefined || updateStatus.completedAt !== undefined) return undefined;
-  return history.findLast((task) => task.byUpdate === true && task.meta.createdAt >= updateStatus.startedAt);
+  return history.findLast((task) => isUpdateTask(task, service, updateStatus));
 }

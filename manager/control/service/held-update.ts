@@ -81,14 +81,14 @@ function startHold(service: ConfiguredService, now: Instant): HeldUpdateStatus |
 }
 
 /**
- * Handles a new update that replaces an update on hold. `previousSpec` stays set to the spec that the replicas are
- * running. The spec of the replaced update never ran on the replicas, so restarts and rollbacks must not use it.
+ * Keeps `previousSpec` when an unfinished update is changed or replaced. The spec of the unfinished update is not known
+ * to work, so rollbacks must not use it. While an update is on hold, restarts also use `previousSpec`.
  */
-function keepServingSpec(before: HeldService, updated: ConfiguredService): ConfiguredService {
+export function keepServingSpec(before: ConfiguredService, updated: ConfiguredService): ConfiguredService {
   const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
   const rest = omit(updated, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
   if (previousSpec === undefined || previousSpecVersion === undefined) return rest;
-  // Scaling is independent of the update that is on hold, so rolling back that update must not undo the scaling.
+  // Scaling is independent of the unfinished update, so rolling back that update must not undo the scaling.
   const keepsTasks = updated.specVersion === before.specVersion;
   const isScaled = keepsTasks && !isSame(updated.spec.Mode, before.spec.Mode);
   const servingSpec = keepsTasks ? applyBackupLabelEdit(previousSpec, before.spec, updated.spec) : previousSpec;

@@ -44,6 +44,7 @@ import { finalizeManualRollback, getInitialUpdateStatus, getRetryStatus, holdUpd
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields } from "./job.ts";
 import { withSlotOrder } from "./slot-order.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
+import { joinUnfinishedUpdate } from "./unfinished-update.ts";
 
 /** Stores a new service. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
@@ -179,7 +180,7 @@ function replaceSpec(
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
   };
   const next = holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy });
-  draft.put("service", withOlderRoutePorts(draft, service, next));
+  draft.put("service", withOlderRoutePorts(draft, service, joinUnfinishedUpdate(service, next, context.now)));
   return { warnings: keepsTasks ? warnings : [...warnings, ...getWaitWarnings(draft, service)] };
 }
 

@@ -33,6 +33,7 @@ import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type Unre
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
+import { isUpdateTask } from "./update-tasks.ts";
 
 export interface UpdateInput {
   readonly service: ConfiguredService;
@@ -91,8 +92,8 @@ function advanceUpdate(
   const message = waiting === undefined ? "update in progress" : describeClosedPorts(waiting.closed);
   const status = currentStatus ?? { state: "updating", startedAt: now, message };
   const config = getUpdateConfig(service, status);
-  const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status.startedAt));
-  const failure = findFailure(config, input, { dirty, since: status.startedAt });
+  const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status));
+  const failure = findFailure(config, input, { dirty, status });
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
   // Such a task keeps running and would block the update forever, so no failure action or ratio tolerates it.
   const overdue = unreachable.find(({ closed }) => closed.isOverdue === true);
@@ -102,9 +103,12 @@ function advanceUpdate(
   }
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
+  const busyCount = busyTasks.length + countRestartingSlots(input);
   const remainingParallelism =
-    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyTasks.length);
-  const candidateSteps = free.map((slot) => buildUpdateStep(slot, config, input));
+    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyCount);
+  // Replace replicas that are already down first. Otherwise the update could stop the last replica that still serves.
+  const ordered = [...free.filter(isDown), ...free.filter((slot) => !isDown(slot))];
+  const candidateSteps = ordered.map((slot) => buildUpdateStep(slot, config, input));
   const startedSteps = selectSteps(candidateSteps, remainingParallelism, input.disruptionBudget);
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
@@ -116,6 +120,21 @@ function advanceUpdate(
   return mergeResults(
     dirty.length + unreachable.length > 0 ? steps : [...steps, completeUpdate(input, status, created, config)],
   );
+}
+
+/**
+ * Counts the slots whose outdated task has exited and is being replaced in this pass, as at the start of an automatic
+ * rollback. The replacements are steps of the update (see `markAsUpdateStep`), but are not in the cluster state yet.
+ */
+function countRestartingSlots(input: UpdateInput): number {
+  const { slots, steady, leaving = [] } = input;
+  const exited = slots.filter(({ wanted }) => wanted.length > 0 && wanted.every(exitedOnItsOwn));
+  return exited.filter((slot) => !steady.includes(slot) && !leaving.includes(slot) && needsUpdate(slot, input)).length;
+}
+
+/** Whether the slot has no running task. A pending task is excluded, because its slot could block the update forever. */
+function isDown(slot: Slot): boolean {
+  return getActiveTasks(slot).every((task) => isAssigned(task) && task.status.state !== "running");
 }
 
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
@@ -252,12 +271,13 @@ const immediateRetry = { retryAt: 0 };
  * Returns the task that represents this slot in the update. This is the newest task that the update created. If that
  * task was moved to another node, its replacement is returned instead.
  */
-function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, since: Instant): readonly Task[] {
-  const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
-  const created = current.findLast((task) => task.byUpdate === true);
+function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, status: UpdateStatus): readonly Task[] {
+  const created = slot.tasks.findLast((task) => isUpdateTask(task, service, status));
   if (created === undefined) return [];
   const activeTasks = getActiveTasks(slot);
   if (activeTasks.includes(created) || exitedOnItsOwn(created)) return [created];
+  const since = Math.min(status.startedAt, created.meta.createdAt);
+  const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
   return [current.findLast((task) => activeTasks.includes(task)) ?? created];
 }
 
@@ -288,10 +308,13 @@ function getSettledTime({ status }: Task): Instant {
 function findFailure(
   config: UpdateConfig,
   { slots, service }: UpdateInput,
-  { dirty, since }: { readonly dirty: readonly Slot[]; readonly since: Instant },
+  { dirty, status }: { readonly dirty: readonly Slot[]; readonly status: UpdateStatus },
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
-  const slotAttempts = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
+  const slotAttempts = slots.map((slot) => ({
+    slot,
+    made: slot.tasks.filter((task) => isUpdateTask(task, service, status)),
+  }));
   // Tools such as swarm-cronjob rerun a one-shot service by updating it. During a rerun, do not treat a completed task
   // as a failure, because that would pause the update before the other slots have run. Pausing is meant to protect
   // running tasks, and a rerun has none.
@@ -305,13 +328,6 @@ function findFailure(
   const left = new Set(dirty);
   const count = slotAttempts.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
   return failures.length / Math.max(1, count) > (config.MaxFailureRatio ?? 0) ? failures.at(-1) : undefined;
-}
-
-/** Returns the tasks that this update created in a slot, oldest first. */
-function getTasksCreatedByUpdate(slot: Slot, service: ConfiguredService, since: Instant): readonly Task[] {
-  return slot.tasks.filter(
-    (task) => task.byUpdate === true && task.specVersion === service.specVersion && task.meta.createdAt >= since,
-  );
 }
 
 function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
@@ -357,7 +373,9 @@ function completeUpdate(
   const live = slots.flatMap(getActiveTasks);
   const hasOutdatedTasks = live.some((task) => isOutdated(task, service, view));
   const hasStartingTasks = live.some(
-    (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
+    (task) =>
+      (task.meta.createdAt >= status.startedAt || isUpdateTask(task, service, status)) &&
+      compareStates(task.status.state, "running") < 0,
   );
   if (hasOutdatedTasks || hasStartingTasks) return noActions;
   const dueAt = Math.max(0, getMaximum(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
