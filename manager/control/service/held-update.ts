@@ -45,7 +45,7 @@ export function getInitialUpdateStatus(
   return { updateStatus: startRelease(now) };
 }
 
-interface UpdateOptions {
+export interface UpdateOptions {
   readonly now: Instant;
   /**
    * Whether the user requested this spec again, for example with a stack deploy. If so, a failed release command or

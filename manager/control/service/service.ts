@@ -44,7 +44,7 @@ import { finalizeManualRollback, getInitialUpdateStatus, getRetryStatus, holdUpd
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields } from "./job.ts";
 import { withSlotOrder } from "./slot-order.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
-import { joinUnfinishedUpdate } from "./unfinished-update.ts";
+import { getResumedStatus, joinUnfinishedUpdate } from "./unfinished-update.ts";
 
 /** Stores a new service. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
@@ -155,7 +155,12 @@ function replaceSpec(
     const isRetry = isDeploy || command.retriesHold === true;
     const updateStatus = isHeld(service) ? getRetryStatus(service, { now: context.now, isRetry }) : undefined;
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
-    return applyNoOpUpdate(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
+    return applyNoOpUpdate(
+      draft,
+      updateStatus === undefined ? service : { ...service, updateStatus },
+      registryAuth,
+      context.now,
+    );
   }
   const keepsTasks = compareSpecsSafely(producesSameTasks, service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
@@ -179,8 +184,9 @@ function replaceSpec(
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
   };
-  const next = holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy });
-  draft.put("service", withOlderRoutePorts(draft, service, joinUnfinishedUpdate(service, next, context.now)));
+  const options = { now: context.now, isRetry: isDeploy };
+  const next = joinUnfinishedUpdate(draft, service, holdUpdate(draft, service, updated, options), options);
+  draft.put("service", withOlderRoutePorts(draft, service, next));
   return { warnings: keepsTasks ? warnings : [...warnings, ...getWaitWarnings(draft, service)] };
 }
 
@@ -283,10 +289,15 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
  * Handles a no-op update. No new version or event is created, and the previous spec is kept for rollback. A paused
  * update is resumed, unless it is on hold for a release command or canary.
  */
-function applyNoOpUpdate(draft: Draft, service: ConfiguredService, registryAuth: string | undefined): CommandResult {
+function applyNoOpUpdate(
+  draft: Draft,
+  service: ConfiguredService,
+  registryAuth: string | undefined,
+  now: Instant,
+): CommandResult {
   const { updateStatus, ...rest } = service;
   const isPaused = !isHeld(service) && (updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused");
-  const kept = isPaused ? rest : service;
+  const kept = isPaused ? { ...rest, ...getResumedStatus(draft, service, now) } : service;
   const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
   const { spec, previousSpec = spec } = service;
   const shouldKeepPreviousAuth = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);

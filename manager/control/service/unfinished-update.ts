@@ -1,29 +1,82 @@
-import type { Instant } from "../../../base/clock.ts";
+import { type Instant, nanosPerMs } from "../../../base/clock.ts";
+import { times } from "../../../base/limit.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
-import { isHeld } from "../../../model/release/hold.ts";
+import { isHeld, isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { keepServingSpec } from "./held-update.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isAvailable, isLive, type Task } from "../../../model/task/task.ts";
+import type { Draft } from "../../store/draft.ts";
+import { keepServingSpec, type UpdateOptions } from "./held-update.ts";
+
+/*
+ * Changes that replace no tasks, such as scaling or a new label, during an unfinished rolling update or rollback. Clients
+ * ignore a status that started before their request, so a status that they must report gets a new start time.
+ */
 
 /**
- * Makes a change that replaces no tasks, such as scaling or a new label, part of an unfinished rolling update. The
- * rollback target would otherwise become the spec that is still being rolled out, and that may be broken.
+ * Makes such a change part of the unfinished update. The rollback target would otherwise become the spec that is still
+ * being rolled out, and that may be broken.
  */
 export function joinUnfinishedUpdate(
+  draft: Draft,
   before: ConfiguredService,
   next: ConfiguredService,
-  now: Instant,
+  { now, isRetry }: UpdateOptions,
 ): ConfiguredService {
-  const { specVersion, previousSpecVersion = specVersion, previousSpec, spec } = before;
-  const state = before.updateStatus?.state;
-  const isUnfinished = (state === "updating" || state === "paused") && previousSpecVersion !== specVersion;
-  if (!isUnfinished || next.specVersion !== specVersion || isHeld(before) || isHeld(next)) return next;
+  const { specVersion, previousSpec, spec, updateStatus } = before;
+  if (updateStatus === undefined || next.specVersion !== specVersion || isHeld(before) || isHeld(next)) return next;
   // The temporary specs of `skein takeover` must not remain as the rollback target.
-  const isTakeover = [previousSpec, spec].some((item) => item?.Labels[switchLabel] !== undefined);
+  const isTakeover = [previousSpec, spec].some((item) => item?.Labels?.[switchLabel] !== undefined);
   if (isTakeover || isStopped(next.spec)) return next;
+  const hasSamePorts = isSame(listRoutePorts(before), listRoutePorts(next));
+  // The client of the failed update is still waiting for the result of the rollback.
+  if (updateStatus.state === "rollback_started" && hasSamePorts) return { ...next, updateStatus };
+  if (!isReplacingTasks(before)) return next;
   const joined = keepServingSpec(before, next);
-  if (state === "paused") return joined;
-  // The planner starts an update only for outdated tasks, but the last new task must still be monitored. The start time
-  // changes, because clients ignore the result of an update that started before their request.
-  return { ...joined, updateStatus: { state, startedAt: now, message: "update in progress" } };
+  const mayFixFailure =
+    !hasSamePorts || next.registryAuth !== before.registryAuth || !isSame(spec.UpdateConfig, next.spec.UpdateConfig);
+  const staysPaused =
+    updateStatus.state === "paused" && !isRetry && !mayFixFailure && !isSafeToResume(draft, next, now);
+  if (staysPaused) return { ...joined, updateStatus: { ...updateStatus, startedAt: now } };
+  return { ...joined, ...getResumedStatus(draft, before, now) };
+}
+
+/** The planner starts an update only for outdated tasks, but the last new task must also be monitored. */
+export function getResumedStatus(
+  draft: Draft,
+  service: ConfiguredService,
+  now: Instant,
+): Pick<ConfiguredService, "updateStatus"> {
+  if (!isReplacingTasks(service) || !listNewTasks(draft, service).some(isLive)) return {};
+  return { updateStatus: { state: "updating", startedAt: now, message: "update in progress" } };
+}
+
+function isReplacingTasks({
+  updateStatus,
+  specVersion,
+  previousSpecVersion = specVersion,
+}: ConfiguredService): boolean {
+  const state = updateStatus?.state;
+  return (state === "updating" || state === "paused") && previousSpecVersion !== specVersion;
+}
+
+/** Whether a task has shown that the new spec works after all, or there is no replica left to protect. */
+function isSafeToResume(draft: Draft, service: ConfiguredService, now: Instant): boolean {
+  const { Mode, UpdateConfig } = service.spec;
+  if (Mode?.Replicated?.Replicas === 0) return true;
+  const monitorMs = UpdateConfig?.Monitor === undefined ? times.updateMonitorMs : UpdateConfig.Monitor / nanosPerMs;
+  const tasks = listNewTasks(draft, service);
+  if (tasks.some((task) => isAvailable(task) && now - (task.status.runningAt ?? now) > monitorMs)) return true;
+  // A one-shot service, as swarm-cronjob runs it, pauses its update by exiting with code 0.
+  return !tasks.some(isLive) && tasks.some(({ status }) => status.state === "complete");
+}
+
+function listNewTasks(draft: Draft, { id, specVersion }: ConfiguredService): readonly Task[] {
+  return [...draft.tasksOfService(id)].filter((task) => isReplica(task) && task.specVersion === specVersion);
+}
+
+function listRoutePorts({ spec }: ConfiguredService): readonly number[] {
+  return [...new Set(getServiceSettings(spec).routes.map(({ port }) => port))];
 }
