@@ -75,6 +75,17 @@ describe("waiting for convergence", () => {
     expect(outcome.stderr).toContain(args);
   });
 
+  test("reports a rollback even if scaling clears its status while the command waits", async () => {
+    await run(...create, "-d", "nginx");
+    stub.state.statusAfterUpdate = { State: "rollback_completed", Message: "because", StartedAt: "2026" };
+    stub.state.tasks = (services) => {
+      stub.state.updateStatus = undefined;
+      return buildTasks(services, ["running", "running"]);
+    };
+    const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
+    expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("was rolled back: because") });
+  });
+
   test("treats a completed rollback as a success when the user requested it", async () => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State: "rollback_completed", Message: "rollback completed", StartedAt: "2026" };

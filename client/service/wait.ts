@@ -11,6 +11,7 @@ import { FailureReporter } from "./failure-reporter.ts";
 import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
 import { printReleaseLog } from "./release-log.ts";
+import { createRollbackTracker } from "./rollback-tracker.ts";
 
 const failureGraceMs = 2_000;
 const finalResponseGraceMs = 1_000;
@@ -169,6 +170,7 @@ function createPoller(
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
   const nodesById = new Map<string, Node>();
+  const withRollbackResult = createRollbackTracker();
   // Allow the last response to arrive slightly after the timeout, because managers delay their responses during a
   // leader election.
   const deadlineMs = Math.ceil(timeoutMs) + finalResponseGraceMs;
@@ -201,7 +203,12 @@ function createPoller(
       const service = services.find(({ ID }) => ID === target.id);
       if (service === undefined) throw new CliError(`service ${target.id} was removed before it converged`);
       const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
-      const view = computeConvergence({ target, service, tasks: serviceTasks, nodes: [...nodesById.values()] });
+      const view = computeConvergence({
+        target,
+        service: withRollbackResult(service),
+        tasks: serviceTasks,
+        nodes: [...nodesById.values()],
+      });
       return loadingIds.includes(target.id) ? withLoadingUsers(view) : view;
     });
   };

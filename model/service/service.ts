@@ -162,3 +162,9 @@ export function formatTaskName(serviceName: string, slot: number, nodeId: string
 export function isJob({ Mode }: Pick<ServiceSpec, "Mode">): boolean {
   return Mode.ReplicatedJob !== undefined || Mode.GlobalJob !== undefined;
 }
+
+/** Whether the service's update or rollback is paused, other than at the release command or canary stage. */
+export function isUpdatePaused({ updateStatus }: Pick<Service, "updateStatus">): boolean {
+  if (updateStatus?.hold !== undefined) return false;
+  return updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused";
+}

@@ -27,7 +27,13 @@ import {
   withRollbackAuth,
 } from "../../../model/service/revision.ts";
 import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
-import { type ConfiguredService, getMode, isJob, type Service } from "../../../model/service/service.ts";
+import {
+  type ConfiguredService,
+  getMode,
+  isJob,
+  isUpdatePaused,
+  type Service,
+} from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
@@ -295,8 +301,8 @@ function applyNoOpUpdate(
   registryAuth: string | undefined,
   now: Instant,
 ): CommandResult {
-  const { updateStatus, ...rest } = service;
-  const isPaused = !isHeld(service) && (updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused");
+  const rest = omit(service, ["updateStatus"]);
+  const isPaused = isUpdatePaused(service);
   const kept = isPaused ? { ...rest, ...getResumedStatus(draft, service, now) } : service;
   const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
   const { spec, previousSpec = spec } = service;

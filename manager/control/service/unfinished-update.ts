@@ -4,7 +4,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
-import type { ConfiguredService } from "../../../model/service/service.ts";
+import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isLive, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -33,14 +33,27 @@ export function joinUnfinishedUpdate(
   const hasSamePorts = isSame(listRoutePorts(before), listRoutePorts(next));
   // The client of the failed update is still waiting for the result of the rollback.
   if (updateStatus.state === "rollback_started" && hasSamePorts) return { ...next, updateStatus };
-  if (!isReplacingTasks(before)) return next;
+  const requestsRetry =
+    // Users of stacks also deploy in order to scale.
+    (isRetry && isSame(spec.Mode, next.spec.Mode)) ||
+    !hasSamePorts ||
+    next.registryAuth !== before.registryAuth ||
+    !isSame(spec.UpdateConfig, next.spec.UpdateConfig);
   const joined = keepServingSpec(before, next);
-  const mayFixFailure =
-    !hasSamePorts || next.registryAuth !== before.registryAuth || !isSame(spec.UpdateConfig, next.spec.UpdateConfig);
-  const staysPaused =
-    updateStatus.state === "paused" && !isRetry && !mayFixFailure && !isSafeToResume(draft, next, now);
-  if (staysPaused) return { ...joined, updateStatus: { ...updateStatus, startedAt: now } };
-  return { ...joined, ...getResumedStatus(draft, before, now) };
+  if (!requestsRetry && isPausedMidway(draft, before) && !isSafeToResume(draft, next, now))
+    return { ...joined, updateStatus: { ...updateStatus, startedAt: now } };
+  return isReplacingTasks(before) ? { ...joined, ...getResumedStatus(draft, before, now) } : next;
+}
+
+/** A change of a route's port can also pause, but replaces no tasks. */
+function isPausedMidway(draft: Draft, service: ConfiguredService): boolean {
+  return isUpdatePaused(service) && (isReplacingTasks(service) || hasOldReplicas(draft, service));
+}
+
+function hasOldReplicas(draft: Draft, { id, specVersion }: ConfiguredService): boolean {
+  return [...draft.tasksOfService(id)].some(
+    (task) => isReplica(task) && isLive(task) && task.specVersion !== specVersion,
+  );
 }
 
 /** The planner starts an update only for outdated tasks, but the last new task must also be monitored. */
@@ -70,7 +83,9 @@ function isSafeToResume(draft: Draft, service: ConfiguredService, now: Instant):
   const tasks = listNewTasks(draft, service);
   if (tasks.some((task) => isAvailable(task) && now - (task.status.runningAt ?? now) > monitorMs)) return true;
   // A one-shot service, as swarm-cronjob runs it, pauses its update by exiting with code 0.
-  return !tasks.some(isLive) && tasks.some(({ status }) => status.state === "complete");
+  return (
+    !hasOldReplicas(draft, service) && !tasks.some(isLive) && tasks.some(({ status }) => status.state === "complete")
+  );
 }
 
 function listNewTasks(draft: Draft, { id, specVersion }: ConfiguredService): readonly Task[] {

@@ -3,9 +3,9 @@ import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
-import type { ConfiguredService } from "../../../model/service/service.ts";
+import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { isAvailable, type Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
@@ -146,8 +146,12 @@ function sortByKeepPriority(slots: readonly Slot[], service: ReconcileContext["s
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,
   );
-  const rankedSlots = ordered.map((slot) => ({ slot, rank: getRank(slot, copies) }));
-  return rankedSlots.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // The sort is stable, so ties keep the order above.
+  // After a failed update, prefer the old tasks, because a new task may only be running until its next crash.
+  const isPreferred = ({ wanted }: Slot): boolean =>
+    isUpdatePaused(service) && wanted.some((task) => isAvailable(task) && task.specVersion !== service.specVersion);
+  const rankedSlots = ordered.map((slot) => ({ slot, group: isPreferred(slot) ? 0 : 1, rank: getRank(slot, copies) }));
+  // The sort is stable, so ties keep the order above.
+  return rankedSlots.sort((left, right) => left.group - right.group || left.rank - right.rank).map(({ slot }) => slot);
 }
 
 function getRank(slot: Slot, copies: Map<NodeId, number>): number {
