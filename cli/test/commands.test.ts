@@ -75,11 +75,14 @@ describe("waiting for convergence", () => {
     expect(outcome.stderr).toContain(args);
   });
 
-  test("reports a rollback even if scaling clears its status while the command waits", async () => {
+  test.each([
+    ["scaling", undefined],
+    ["another update", { State: "completed", Message: "", StartedAt: "2027" }],
+  ])("reports a rollback even if %s replaces its status while the command waits", async (_, nextStatus) => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State: "rollback_completed", Message: "because", StartedAt: "2026" };
     stub.state.tasks = (services) => {
-      stub.state.updateStatus = undefined;
+      stub.state.updateStatus = nextStatus;
       return buildTasks(services, ["running", "running"]);
     };
     const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");

@@ -205,7 +205,7 @@ function createPoller(
       const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
       const view = computeConvergence({
         target,
-        service: withRollbackResult(service),
+        service: withRollbackResult(service, target),
         tasks: serviceTasks,
         nodes: [...nodesById.values()],
       });

@@ -31,15 +31,15 @@ export function joinUnfinishedUpdate(
   const isTakeover = [previousSpec, spec].some((item) => item?.Labels?.[switchLabel] !== undefined);
   if (isTakeover || isStopped(next.spec)) return next;
   const hasSamePorts = isSame(listRoutePorts(before), listRoutePorts(next));
+  const joined = isReplacingTasks(before) || previousSpec === undefined ? keepServingSpec(before, next) : next;
   // The client of the failed update is still waiting for the result of the rollback.
-  if (updateStatus.state === "rollback_started" && hasSamePorts) return { ...next, updateStatus };
+  if (updateStatus.state === "rollback_started" && hasSamePorts) return { ...joined, updateStatus };
   const requestsRetry =
     // Users of stacks also deploy in order to scale.
     (isRetry && isSame(spec.Mode, next.spec.Mode)) ||
     !hasSamePorts ||
     next.registryAuth !== before.registryAuth ||
     !isSame(spec.UpdateConfig, next.spec.UpdateConfig);
-  const joined = keepServingSpec(before, next);
   if (!requestsRetry && isPausedMidway(draft, before) && !isSafeToResume(draft, next, now))
     return { ...joined, updateStatus: { ...updateStatus, startedAt: now } };
   return isReplacingTasks(before) ? { ...joined, ...getResumedStatus(draft, before, now) } : next;
@@ -47,6 +47,7 @@ export function joinUnfinishedUpdate(
 
 /** A change of a route's port can also pause, but replaces no tasks. */
 function isPausedMidway(draft: Draft, service: ConfiguredService): boolean {
+  if (service.updateStatus?.state === "rollback_paused") return true;
   return isUpdatePaused(service) && (isReplacingTasks(service) || hasOldReplicas(draft, service));
 }
 
@@ -71,8 +72,7 @@ function isReplacingTasks({
   specVersion,
   previousSpecVersion = specVersion,
 }: ConfiguredService): boolean {
-  const state = updateStatus?.state;
-  return (state === "updating" || state === "paused") && previousSpecVersion !== specVersion;
+  return updateStatus !== undefined && !updateStatus.state.endsWith("completed") && previousSpecVersion !== specVersion;
 }
 
 /** Whether a task has shown that the new spec works after all, or there is no replica left to protect. */
