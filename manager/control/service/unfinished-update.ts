@@ -75,17 +75,18 @@ function isReplacingTasks({
   return updateStatus !== undefined && !updateStatus.state.endsWith("completed") && previousSpecVersion !== specVersion;
 }
 
-/** Whether a task has shown that the new spec works after all, or there is no replica left to protect. */
+/** Whether the new tasks have shown that their spec works after all, or there is no replica left to protect. */
 function isSafeToResume(draft: Draft, service: ConfiguredService, now: Instant): boolean {
   const { Mode, UpdateConfig } = service.spec;
   if (Mode?.Replicated?.Replicas === 0) return true;
   const monitorMs = UpdateConfig?.Monitor === undefined ? times.updateMonitorMs : UpdateConfig.Monitor / nanosPerMs;
   const tasks = listNewTasks(draft, service);
-  if (tasks.some((task) => isAvailable(task) && now - (task.status.runningAt ?? now) > monitorMs)) return true;
+  const live = tasks.filter(isLive);
+  // One stable task is not enough. During a rollback, it may have been running since before the update.
+  if (live.length > 0)
+    return live.every((task) => isAvailable(task) && now - (task.status.runningAt ?? now) > monitorMs);
   // A one-shot service, as swarm-cronjob runs it, pauses its update by exiting with code 0.
-  return (
-    !hasOldReplicas(draft, service) && !tasks.some(isLive) && tasks.some(({ status }) => status.state === "complete")
-  );
+  return !hasOldReplicas(draft, service) && tasks.some(({ status }) => status.state === "complete");
 }
 
 function listNewTasks(draft: Draft, { id, specVersion }: ConfiguredService): readonly Task[] {
