@@ -174,7 +174,7 @@ function replaceSpec(
     ? withTaskFieldsFrom(service.spec, requested)
     : tolerateInvalidSpec(() => keepEquivalentContainerSettings(service.spec, requested), requested);
   const specVersion = keepsTasks ? service.specVersion : getNextSpecVersion(draft, service);
-  // A new update cancels any running update.
+  // A new update cancels any running update, unless it replaces no tasks (see `joinUnfinishedUpdate`).
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   // If the update does not replace any task (for example, if it only scales the service), keep reporting the automatic
   // rollback. The failed release has not been deployed again.

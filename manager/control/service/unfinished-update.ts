@@ -1,9 +1,9 @@
-import { type Instant, nanosPerMs } from "../../../base/clock.ts";
-import { times } from "../../../base/limit.ts";
+import type { Instant } from "../../../base/clock.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
+import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isLive, type Task } from "../../../model/task/task.ts";
@@ -79,7 +79,7 @@ function isReplacingTasks({
 function isSafeToResume(draft: Draft, service: ConfiguredService, now: Instant): boolean {
   const { Mode, UpdateConfig } = service.spec;
   if (Mode?.Replicated?.Replicas === 0) return true;
-  const monitorMs = UpdateConfig?.Monitor === undefined ? times.updateMonitorMs : UpdateConfig.Monitor / nanosPerMs;
+  const monitorMs = getMonitorMs(UpdateConfig);
   const tasks = listNewTasks(draft, service);
   const live = tasks.filter(isLive);
   // One stable task is not enough. During a rollback, it may have been running since before the update.

@@ -1,11 +1,11 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
+import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
@@ -107,8 +107,8 @@ function advanceUpdate(
   const remainingParallelism =
     (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyCount);
   // Replace replicas that are already down first. Otherwise the update could stop the last replica that still serves.
-  const ordered = [...free.filter(isDown), ...free.filter((slot) => !isDown(slot))];
-  const candidateSteps = ordered.map((slot) => buildUpdateStep(slot, config, input));
+  const { down = [], up = [] } = Object.groupBy(free, (slot) => (isDown(slot) ? "down" : "up"));
+  const candidateSteps = [...down, ...up].map((slot) => buildUpdateStep(slot, config, input));
   const startedSteps = selectSteps(candidateSteps, remainingParallelism, input.disruptionBudget);
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
@@ -129,7 +129,9 @@ function advanceUpdate(
 function countRestartingSlots(input: UpdateInput): number {
   const { slots, steady, leaving = [] } = input;
   const exited = slots.filter(({ wanted }) => wanted.length > 0 && wanted.every(exitedOnItsOwn));
-  return exited.filter((slot) => !steady.includes(slot) && !leaving.includes(slot) && needsUpdate(slot, input)).length;
+  if (exited.length === 0) return 0;
+  const notRestarting = new Set([...steady, ...leaving]);
+  return exited.filter((slot) => !notRestarting.has(slot) && needsUpdate(slot, input)).length;
 }
 
 /** Whether the slot has no running task. A pending task is excluded, because its slot could block the update forever. */
@@ -405,8 +407,4 @@ function getUpdateConfig(service: ConfiguredService, status: UpdateStatus | unde
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
   const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
   return { ...config, Order: getUpdateOrder(service.spec, config) };
-}
-
-function getMonitorMs(config: UpdateConfig): number {
-  return config.Monitor === undefined ? times.updateMonitorMs : config.Monitor / nanosPerMs;
 }

@@ -1,0 +1,8 @@
+import { nanosPerMs } from "../../base/clock.ts";
+import { times } from "../../base/limit.ts";
+import type { UpdateConfig } from "./spec.ts";
+
+/** Returns how long a new task must keep running before its update counts it as successful. */
+export function getMonitorMs(config: UpdateConfig = {}): number {
+  return config.Monitor === undefined ? times.updateMonitorMs : config.Monitor / nanosPerMs;
+}
