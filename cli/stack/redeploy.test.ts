@@ -216,3 +216,23 @@ describe("--prune", () => {
     expect(names()).toEqual([...all, "shop_manual"].sort());
   });
 });
+
+test.each([
+  [2, "resumes the paused update", "updating"],
+  [3, "may resume the paused update", "paused"],
+])("previews a deploy of %i replicas after an update of 2 replicas failed: %s", async (replicas, detail, state) => {
+  const file = (image, count) => ({ services: { web: { image, deploy: { replicas: count } } } });
+  const getState = () => cluster.world.state.serviceByName("shop_web")?.updateStatus?.state;
+  const created = cluster.pauseUntilServiceExists("shop_web");
+  await deploy("skein", file("app:1", 2));
+  await created;
+  cluster.play("work");
+  await deploy("skein", file("app:2", 2));
+  for (const report of ["1b=ready", "1a=shutdown", "1b=failed:7"]) cluster.play(`report shop_web.${report}`);
+  // A failure at the same instant as the retry would count against the resumed update.
+  cluster.play("wait 1000");
+  expect(getState()).toBe("paused");
+  expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(detail);
+  await deploy("skein", file("app:2", replicas));
+  expect(getState()).toBe(state);
+});

@@ -126,7 +126,8 @@ async function previewNetwork(api: Api, requested: NetworkRequest): Promise<Stac
 }
 
 /** Reports a restart if the service has a paused update, because sending the same spec again resumes that update. */
-function previewResume(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
+function previewResume(before: Service | undefined, change: ServiceChange): Partial<StackChange> {
+  const { effect, details } = change;
   const phase = before?.UpdateStatus?.Phase;
   if (phase !== undefined) {
     const isRetried = effect !== "restart" && (phase.endsWith("_failed") || phase === "release_unknown");
@@ -134,7 +135,10 @@ function previewResume(before: Service | undefined, { effect, details }: Service
     return isRetried ? { effect: "restart", details: [...details, `retries the ${stage}`] } : {};
   }
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
-  return isResumed ? { effect: "restart", details: [...details, "resumes the paused update"] } : {};
+  // After scaling, the managers decide from the state of the tasks at the time of the deploy.
+  const isScaled = change.before?.Mode.Replicated?.Replicas !== change.after?.Mode.Replicated?.Replicas;
+  const verb = isScaled ? "may resume" : "resumes";
+  return isResumed ? { effect: "restart", details: [...details, `${verb} the paused update`] } : {};
 }
 
 function createChange(

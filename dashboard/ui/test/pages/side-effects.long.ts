@@ -36,7 +36,7 @@ test("offers a secret and a network that were created after the service form was
   expect(await dialog().textContent()).toContain("--secret-add source=licence");
 });
 
-test("warns that scaling or a rotation resumes a paused update", async () => {
+test("explains how scaling or a rotation affects a paused update", async () => {
   const planned = await deployShop();
   const getState = () => planned.rows.serviceByName("shop_db")?.updateStatus?.state;
   await planned.skein("service", "update", "--detach", "--image", "postgres:18", "shop_db");
@@ -50,7 +50,14 @@ test("warns that scaling or a rotation resumes a paused update", async () => {
     .getByText("resumes the service's paused update")
     .waitFor();
   await user.visit("/services/shop_db");
-  await user.confirmAction("Scale", "Any change to the service continues that update", { Replicas: "2" });
+  await user.confirmAction("Scale", "Otherwise it stays paused", { Replicas: "2" });
+  expect(planned.rows.serviceByName("shop_db")?.spec.Mode).toEqual({ Replicated: { Replicas: 2 } });
+  expect(getState()).toBe("paused");
+  planned.play("wait 6000", "work", "wait 6000");
+  expect(getState()).toBe("paused");
+  await user.confirmAction("Scale", "If the new tasks have recovered, this change resumes the update", {
+    Replicas: "3",
+  });
   expect(getState()).not.toBe("paused");
 });
 

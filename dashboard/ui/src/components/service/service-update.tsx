@@ -23,16 +23,13 @@ export function isUpdatePaused({ update }: LiveService): boolean {
   return update?.state === "paused" && update.hold === undefined;
 }
 
-/**
- * Warns that the change will resume a paused update. As in Swarm, any spec change resumes the update, even a change to
- * a label or the replica count.
- */
+/** Explains how a change to a label or the replica count affects a paused update. */
 export function PausedUpdateWarning({ service }: { readonly service: LiveService }): ReactNode {
   return (
     isUpdatePaused(service) && (
       <p className="error warning">
-        The update of {service.name} is paused because a task failed. Any change to the service continues that update,
-        which can replace healthy tasks. To keep those tasks, roll the update back first.
+        The update of {service.name} is paused because a task failed. If the new tasks have recovered, this change
+        resumes the update. Otherwise it stays paused. To return to the previous version, roll the update back first.
       </p>
     )
   );
