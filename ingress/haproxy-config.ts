@@ -27,6 +27,7 @@ import {
   pathReplacements,
 } from "./path-patterns.ts";
 import type { ProxyState } from "./proxy-state.ts";
+import { rejectedUploadRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
 import { upgradeTable } from "./statistics.ts";
@@ -157,6 +158,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ".endif",
       "option dontlognull",
       logFormat,
+      ...rejectedUploadRules,
       ...renderClientRules(state),
       ...renderHealthRules(mapFile),
       ...renderRoutingRules(state, mapFile),

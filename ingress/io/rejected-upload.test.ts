@@ -1,6 +1,7 @@
 import { once } from "node:events";
+import { Agent, request } from "node:http";
 import { connect } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createProxy, createRoute, startTask } from "./test/harness.ts";
 
 /** Larger than all socket buffers between the client and the task. */
@@ -15,7 +16,16 @@ const endings = {
   },
 };
 
-test.each([502, 413])("does not stall an HTTP/1.1 client when an unread upload gets status %i", async (status) => {
+const framings = {
+  "Content-Length": [`Content-Length: ${body.length}\r\n\r\n`, ""],
+  chunked: [`Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n`, "\r\n0\r\n\r\n"],
+};
+
+test.each([
+  [502, "Content-Length"],
+  [413, "Content-Length"],
+  [413, "chunked"],
+])("does not stall an HTTP/1.1 client when an unread upload gets status %i (%s)", async (status, framing) => {
   const { apply, address, options, get } = createProxy();
   const uploadTask = await startTask("", () => undefined);
   await apply([createRoute("upload.test", [uploadTask]), createRoute("other.test", [await startTask("other")])]);
@@ -23,16 +33,39 @@ test.each([502, 413])("does not stall an HTTP/1.1 client when an unread upload g
   onTestFinished(() => void socket.destroy());
   let received = "";
   socket.on("data", (data) => (received += data)).on("error", () => undefined);
-  const closed = new Promise((resolve) => socket.on("close", resolve));
-  socket.write(`POST / HTTP/1.1\r\nHost: upload.test\r\nContent-Length: ${body.length}\r\n\r\n`);
+  const [head, tail] = framings[framing];
+  socket.write(`POST / HTTP/1.1\r\nHost: upload.test\r\n${head}`);
   socket.write(body);
-  socket.write("GET / HTTP/1.1\r\nHost: other.test\r\nConnection: close\r\n\r\n");
+  const sent = new Promise((resolve) => socket.write(tail, resolve));
   const [, response] = await once(uploadTask.server, "request");
   // The upload fills the buffers while the proxy serves these requests.
   for (let count = 0; count < 30; count += 1) await get("http://other.test/");
   await endings[status](response, socket);
-  await closed;
-  // HAProxy 2 closes the connection. HAProxy 3 discards the rest of the upload, and serves the next request.
-  const statuses = [...received.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, code]) => Number(code));
-  expect([[status], [status, 200]]).toContainEqual(statuses);
+  await sent;
+  // HAProxy 2 closes the connection. HAProxy 3 discards the rest of the upload, and asks the client to close it.
+  await vi.waitFor(() => expect(socket.closed || /^connection: close\r$/im.test(received)).toBe(true), {
+    timeout: 10_000,
+  });
+  expect(received).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
+});
+
+test.each([
+  [200, 1_000_000],
+  [422, 1_000],
+])("keeps the connection open after status %i for a body of %i bytes", async (status, size) => {
+  const { apply, address, options } = createProxy();
+  const task = await startTask("", (incoming, response) =>
+    incoming.resume().on("end", () => response.writeHead(status).end()),
+  );
+  await apply([createRoute("upload.test", [task])]);
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  const target = { host: address, port: options.httpPort, method: "POST", headers: { host: "upload.test" }, agent };
+  for (const isReused of [false, true]) {
+    const outgoing = request(target).end(body.subarray(0, size));
+    const [response] = await once(outgoing, "response");
+    response.resume();
+    await once(outgoing, "close");
+    expect([response.statusCode, outgoing.reusedSocket]).toEqual([status, isReused]);
+  }
 });
