@@ -266,6 +266,8 @@ class KernelDataPlane implements DataPlane {
     this.#doctor ??= new Doctor({
       ...parts,
       desired: () => this.#desired,
+      waitUntilApplied: () => this.#firstZone.promise.then(() => this.#reconciler.idle()),
+      signal: this.#shutdown.signal,
       isSkeinResolver: (address) => this.#isInMeshSubnet(address),
     });
     return await this.#doctor.runStep(step);

@@ -1,3 +1,5 @@
+import { abortable } from "../../../base/io/abortable.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getFamily } from "../../../base/ip/address.ts";
 import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/network/doctor.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
@@ -30,6 +32,9 @@ export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> 
   readonly host: NetworkStack;
   readonly store: AttachmentStore;
   readonly desired: () => DesiredDataPlane | undefined;
+  /** Resolves once the first assignments have arrived and no change is being applied. */
+  readonly waitUntilApplied: () => Promise<void>;
+  readonly signal: AbortSignal;
   readonly log: (message: string, error?: unknown) => void;
 }
 
@@ -37,6 +42,8 @@ export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> 
  * If a doctor run does not finish within this time, the node assumes that the leader failed and removes its test setup.
  */
 const runTimeoutMs = 90_000;
+/** About half of the time that the leader allows for the `prepare` step. */
+const applyTimeoutMs = 8_000;
 
 interface Run {
   readonly endpoint: TestEndpoint;
@@ -71,6 +78,7 @@ export class Doctor {
   }
 
   async #runStep(step: DoctorStep): Promise<readonly ProbeResult[]> {
+    if (step.step === "prepare") await this.#waitForDataPlane();
     const [desired, run] = [this.#options.desired(), this.#run];
     if (desired === undefined) throw new Error("its data plane is not set up yet");
     if (step.step === "prepare") return await this.#prepare(desired).then(() => []);
@@ -81,6 +89,14 @@ export class Doctor {
     );
     await this.#cleanUpRun();
     return results;
+  }
+
+  /** A node that has just joined is ready before it has created its interfaces, and before its peers have added it. */
+  async #waitForDataPlane(): Promise<void> {
+    const { waitUntilApplied, signal } = this.#options;
+    // After a timeout, the checks report what is missing.
+    await withTimeout(applyTimeoutMs, signal, (timeout) => abortable(waitUntilApplied(), timeout)).catch(() => {});
+    signal.throwIfAborted();
   }
 
   async #prepare({ self }: DesiredDataPlane): Promise<void> {

@@ -12,6 +12,7 @@ import { createDataPlane } from "../data-plane.ts";
 export type AgentCommand =
   | { readonly kind: "apply"; readonly items: readonly AssignmentItem[] }
   | { readonly kind: "diagnose"; readonly step: DoctorStep }
+  | { readonly kind: "concurrent"; readonly commands: readonly AgentCommand[] }
   | { readonly kind: "stop" }
   | { readonly kind: "teardown" };
 
@@ -46,6 +47,7 @@ process.exit(0);
 async function execute(command: AgentCommand): Promise<readonly ProbeResult[] | undefined> {
   if (command.kind === "diagnose") return await dataPlane.diagnose(command.step);
   if (command.kind === "apply") await dataPlane.apply(new Map(command.items.map((item) => [getItemKey(item), item])));
+  else if (command.kind === "concurrent") await Promise.all(command.commands.map(execute));
   else await dataPlane[command.kind]();
   return undefined;
 }
