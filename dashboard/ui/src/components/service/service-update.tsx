@@ -29,7 +29,8 @@ export function PausedUpdateWarning({ service }: { readonly service: LiveService
     isUpdatePaused(service) && (
       <p className="error warning">
         The update of {service.name} is paused because a task failed. If the new tasks have recovered, this change
-        resumes the update. Otherwise it stays paused. To return to the previous version, roll the update back first.
+        resumes the update. Otherwise it stays paused, unless you scale the service to zero. To return to the previous
+        version, roll the update back first.
       </p>
     )
   );
