@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
   docker,
   eventually,
@@ -39,6 +39,7 @@ test.each([
   ["two tasks one at a time", 2, []],
   ["two tasks with a health check, one at a time", 2, check],
 ])("drops no requests on any node during an update (replacing %s)", async (_, replicas, args) => {
+  onTestFinished(() => removeAllServices());
   await create(replicas, "--update-monitor", "500ms", ...args);
   const loads = nodeNames.map((host) => startLoad([getHealthUrl(host)]));
   await Promise.all(loads.map((load) => load.waitForResponses(10)));
@@ -48,8 +49,9 @@ test.each([
   });
   await Promise.all(loads.map((load) => load.waitForResponses(10)));
   const reports = await Promise.all(loads.map((load) => load.stop()));
-  expect(reports.flatMap(({ failures }) => failures)).toEqual([]);
-  await removeAllServices();
+  const failures = reports.flatMap((report) => report.failures);
+  // The summary of a CI run truncates the diff, so the message includes the first errors.
+  expect(failures, JSON.stringify(failures.slice(0, 3))).toEqual([]);
 });
 
 test("routes requests to reachable tasks during a loss of quorum", async () => {
