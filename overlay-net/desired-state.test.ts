@@ -168,7 +168,8 @@ describe("host rules", () => {
   test("balances a published port across its tasks' mesh addresses", () => {
     expect(rules).toContain(
       "chain port-tcp-8080 { meta l4proto tcp " +
-        "dnat ip addr . port to numgen random mod 2 map { 0 : 10.200.1.10 . 80, 1 : 10.200.2.10 . 80 }; }",
+        "dnat ip addr . port to numgen random mod 2 map { 0 : 10.200.1.10 . 80, 1 : 10.200.2.10 . 80 }; " +
+        "meta l4proto tcp dnat to 10.200.1.10:80; }",
     );
     expect(rules).toContain("add element ip skein published { tcp . 8080 : goto port-tcp-8080 }");
   });

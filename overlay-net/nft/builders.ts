@@ -38,10 +38,22 @@ export interface Backend {
 }
 
 /**
+ * Builds a chain's DNAT rules, each of which starts with `match`. The last rule is a fallback to the first backend. It
+ * applies if an update deletes the first rule's map while the packet is being processed.
+ */
+export function buildDnatRules(backends: readonly Backend[], isSticky = false, match = script``): Script {
+  const lists = backends.length > 1 ? [backends, backends.slice(0, 1)] : [backends];
+  return joinScripts(
+    lists.map((list) => script`${match}${buildDnat(list, isSticky)};`),
+    " ",
+  );
+}
+
+/**
  * Builds a DNAT statement that balances across a non-empty list of backends. Each connection goes to a random backend.
  * If `isSticky` is set, the client's address selects the backend instead.
  */
-export function buildDnat(backends: readonly Backend[], isSticky = false): Script {
+function buildDnat(backends: readonly Backend[], isSticky: boolean): Script {
   const [first, second] = backends;
   if (first !== undefined && second === undefined) return script`dnat to ${formatSingleTarget(first)}`;
   const targets = backends.map(formatTarget);

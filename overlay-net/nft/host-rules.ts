@@ -7,7 +7,7 @@ import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
 import { gatewayInterfaceGroup, getMeshMac, linkNames } from "../links/names.ts";
 import { formatReplyMark, replyMarkMask, replyMarkTag, unusedMarkBitsMask } from "../mesh/reply-mark.ts";
-import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
+import { buildDnatRules, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
 import { mssClampRules } from "./mss-clamp.ts";
 import { buildResolverRules } from "./resolver-rules.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
@@ -336,7 +336,7 @@ export function buildPublishedElement(table: Script, port: PortItem): Script {
 /** Builds the DNAT chains from a published port to its backends in the given address family. */
 export function buildPortChains(port: PortItem, family: IpFamily): readonly Script[] {
   const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
-  const dnat = script`meta l4proto ${token.protocol(port.protocol)} ${buildDnat(backends, port.isSticky)};`;
+  const dnat = buildDnatRules(backends, port.isSticky, script`meta l4proto ${token.protocol(port.protocol)} `);
   if (port.on === undefined) return [script`chain ${getPortChainName(port)} { ${dnat} }`];
   // Use one rule per subnet, because nft does not allow overlapping subnets in a set. On addresses outside these
   // subnets, the port behaves as if it were not published.

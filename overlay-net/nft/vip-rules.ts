@@ -3,7 +3,7 @@ import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { ServiceItem } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
-import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
+import { buildDnatRules, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 
 /**
@@ -40,7 +40,7 @@ function buildTable(family: IpFamily, services: readonly VirtualService[], isNew
     script`map services { type ${type} : verdict; }`,
     script`set empty { type ${type}; ${formatElements(servicesWithoutBackends.map(({ address }) => toAddressToken(address)))} }`,
     ...servicesWithBackends.map(
-      (service) => script`chain ${getChainName(service)} { ${buildDnat(service.backends, service.isSticky)}; }`,
+      (service) => script`chain ${getChainName(service)} { ${buildDnatRules(service.backends, service.isSticky)} }`,
     ),
     ...buildBaseChains(family),
   ];

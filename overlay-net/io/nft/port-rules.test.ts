@@ -67,6 +67,11 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     expect(listRuleset()).toEqual(expected);
   });
 
+  test("ends a port's chain with a rule that needs no map, because an update can delete a map that is in use", async () => {
+    await stack.nft(buildRules([port(80, [2, 3])]));
+    expect(on("nft list chain ip skein port-tcp-80")).toMatch(/numgen .*\n.* dnat to 10\.200\.2\.2:80\n/);
+  });
+
   test("changes only set elements when local tasks are replaced", async () => {
     const network: DesiredNetwork = {
       id: asId("blue"),
