@@ -280,7 +280,7 @@ describe("mesh", () => {
 
   test("sets up the mesh from scratch, and plans no further changes once it exists", () => {
     expect(planMeshSetup(desired, 1_450, emptyMesh)).toEqual([
-      { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
+      { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", group: 78, mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
       up,
       { do: "addBlackhole", to: "10.200.1.0/24" },

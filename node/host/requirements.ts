@@ -66,6 +66,15 @@ const nftRequirements = {
     "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT",
     `${filterOutputHook} ct mark 1 accept;`,
   ),
+  zones: {
+    ...createNftRequirement(
+      "conntrack zones",
+      "CONFIG_NF_CONNTRACK_ZONES and CONFIG_NF_TABLES_INET",
+      `${filterOutputHook} ct original zone set 1;`,
+      "inet",
+    ),
+    isFatal: false,
+  },
   routes: createNftRequirement(
     "nftables route lookups",
     "CONFIG_NFT_FIB_IPV4",
@@ -148,8 +157,13 @@ function createLinkRequirement(description: string, option: string, linkArgument
   return createKernelRequirement(description, option, `ip link add ${linkArguments}`);
 }
 
-function createNftRequirement(description: string, option: string, chain: string): Requirement & { table: string } {
-  const table = `table ip lack { chain lack { ${chain} }; }; delete table ip lack`;
+function createNftRequirement(
+  description: string,
+  option: string,
+  chain: string,
+  family = "ip",
+): Requirement & { table: string } {
+  const table = `table ${family} lack { chain lack { ${chain} }; }; delete table ${family} lack`;
   return { ...createKernelRequirement(description, option, `nft '${table}'`), table };
 }
 

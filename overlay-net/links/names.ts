@@ -23,6 +23,8 @@ export const linkNames = {
 
 /** The interface group of all gateway endpoints. A rule can use this group to match every local task at once. */
 export const gatewayInterfaceGroup = 77;
+/** The interface group of a mesh0 whose connections use conntrack zones. It is set only when mesh0 is created. */
+export const zonedMeshInterfaceGroup = 78;
 
 /**
  * Returns the locally administered MAC address of an overlay's bridge on a node. Without an explicit address, the

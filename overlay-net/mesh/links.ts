@@ -2,7 +2,7 @@ import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getNodeGateway, getNodeSubnet, isNodeSubnet } from "../ipam/node-index.ts";
 import { meshVni } from "../ipam/vni.ts";
-import { getMeshMac, linkNames } from "../links/names.ts";
+import { getMeshMac, linkNames, zonedMeshInterfaceGroup } from "../links/names.ts";
 import type { Peer, PeerLinks } from "../links/peer-table.ts";
 import { matchesVxlanSettings, planMtuChange, type Vxlan } from "../links/vxlan.ts";
 import type { KernelChange } from "../netlink/change.ts";
@@ -69,7 +69,7 @@ export function planMeshSetup(
   const localSubnet = getNodeSubnet(self.meshPool, self.slice);
   const staleBlackholes = observed.blackholes.filter(({ to }) => isNodeSubnet(to, self.meshPool) && to !== localSubnet);
   const newLink: readonly KernelChange[] = [
-    { do: "addVxlan", link, mac: getMeshMac(self.slice), ...settings },
+    { do: "addVxlan", link, mac: getMeshMac(self.slice), group: zonedMeshInterfaceGroup, ...settings },
     { do: "addAddress", link, address: `${getNodeGateway(self.meshPool, self.slice)}/32` },
   ];
   return [

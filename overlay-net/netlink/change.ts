@@ -26,7 +26,7 @@ export type KernelChange =
       readonly group?: number;
       readonly peer: VethEnd;
     }
-  | ({ readonly do: "addVxlan"; readonly link: string } & NewVxlan)
+  | ({ readonly do: "addVxlan"; readonly link: string; readonly group?: number } & NewVxlan)
   | { readonly do: "up"; readonly link: string; readonly master?: string }
   /**
    * Disables learning and enables neighbour suppression on a bridge port, so that the bridge answers ARP and ND

@@ -31,6 +31,7 @@ import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { SerialQueue } from "../serial-queue.ts";
+import { ConntrackZones } from "./zones.ts";
 
 export interface MeshOptions {
   readonly host: NetworkStack;
@@ -63,10 +64,12 @@ export class Mesh {
   #inputs: string | undefined;
   /** The UDP ports that were published at the time of the last conntrack cleanup. */
   #udpPorts: string | undefined;
+  readonly #zones: ConntrackZones;
   readonly legacyReplyPath: LegacyReplyPath;
 
   constructor(options: MeshOptions) {
     this.#options = options;
+    this.#zones = new ConntrackZones(options.host);
     this.legacyReplyPath = new LegacyReplyPath(options.host);
   }
 
@@ -99,6 +102,7 @@ export class Mesh {
    */
   async isIntact(): Promise<boolean> {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
+    if (!(await this.#zones.isIntact())) return false;
     if (this.#links === undefined || this.#applied === undefined) return true;
     const { desired, mtu } = this.#applied;
     if (usesIpv6Underlay(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
@@ -117,6 +121,7 @@ export class Mesh {
     this.invalidate();
     await this.legacyReplyPath.remove(meshPool);
     await this.#options.host.nft(hostTablesDeletionScript);
+    await this.#zones.remove();
     await this.#options.host.applyIgnoringMissing(planMeshRemoval(await this.#observe(), meshPool));
   }
 
@@ -167,6 +172,8 @@ export class Mesh {
       // Also replace the tables if `invalidate()` was called during the incremental update.
       if (!wasUpdatedIncrementally || this.#rules !== before) {
         this.#rules = undefined;
+        // The zones come first, so that no connection is established in the default zone.
+        await this.#zones.apply(self.meshPool);
         await this.#options.host.nft(buildHostRules(desired, attached));
         this.#senderFilter = buildVxlanSenderAllowRules({ ...desired, attached });
       }

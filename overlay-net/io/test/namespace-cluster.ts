@@ -15,7 +15,8 @@ import { Namespace } from "./namespace.ts";
  * both tasks. Node 1 also has a task on the gateway network.
  */
 
-export type NodeIndex = 1 | 2;
+export type NodeIndex = TaskIndex | 3;
+type TaskIndex = 1 | 2;
 const indices = [1, 2] as const;
 export const clientAddress = { 4: "10.99.9.2", 6: "fd99:9::2" } as const;
 export const virtualIp = "10.0.1.100";
@@ -36,28 +37,32 @@ export interface ClusterOptions {
   readonly peers?: Partial<Record<NodeIndex, Partial<PeerItem>>>;
   /** The path of agent.ts. Set this to run a different version of Skein. */
   readonly agent?: string;
+  /** Adds node 3, which runs no task. */
+  readonly hasThirdNode?: boolean;
 }
 
-type Namespaces = Record<"router" | "client" | "gatewayTask" | `node${NodeIndex}` | `task${NodeIndex}`, Namespace>;
+type Namespaces = Record<"router" | "client" | "gatewayTask" | `node${NodeIndex}` | `task${TaskIndex}`, Namespace>;
 
 export class NamespaceCluster {
   readonly at: Namespaces;
   readonly #options: ClusterOptions;
+  readonly #nodes: readonly NodeIndex[];
   readonly #agents = new Map<NodeIndex, Agent>();
 
   private constructor(at: Namespaces, options: ClusterOptions) {
     this.at = at;
     this.#options = options;
+    this.#nodes = options.hasThirdNode === true ? [...indices, 3] : indices;
   }
 
   static async start(options: ClusterOptions = {}): Promise<NamespaceCluster> {
-    const names = ["router", "client", "gatewayTask", "node1", "node2", "task1", "task2"] as const;
+    const names = ["router", "client", "gatewayTask", "node1", "node2", "node3", "task1", "task2"] as const;
     const entries = await Promise.all(names.map(async (name) => [name, await Namespace.create()] as const));
     // The cast is safe because there is an entry for every name.
     const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options);
     await cluster.#connect();
     await options.prepare?.(cluster);
-    await Promise.all(indices.map((index) => cluster.startNode(index, options.agent)));
+    await Promise.all(cluster.#nodes.map((index) => cluster.startNode(index, options.agent)));
     await Promise.all([...indices.map((index) => cluster.#startTask(index)), cluster.#startGatewayTask()]);
     await Promise.all(indices.map((index) => cluster.#apply(index)));
     return cluster;
@@ -113,14 +118,14 @@ export class NamespaceCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(indices.map((index) => this.killNode(index)));
+    await Promise.all(this.#nodes.map((index) => this.killNode(index)));
     for (const namespace of Object.values(this.at)) namespace.close();
   }
 
   async #connect(): Promise<void> {
-    const { router, node1, node2, client } = this.at;
+    const { router, node1, node2, node3, client } = this.at;
     await router.sh("echo 1 | tee /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding");
-    const links = Object.entries({ 1: node1, 2: node2, 9: client }).map(async ([number, host]) => {
+    const links = Object.entries({ 1: node1, 2: node2, 3: node3, 9: client }).map(async ([number, host]) => {
       await router.sh(`
         ip link add to${number} up type veth peer name eth0 netns ${host.pid}
         ip address add 10.99.${number}.1/24 dev to${number}; ip address add fd99:${number}::1/64 dev to${number} nodad`);
@@ -132,7 +137,7 @@ export class NamespaceCluster {
   }
 
   async #apply(index: NodeIndex): Promise<void> {
-    const peers = indices.map((slice): PeerItem => {
+    const peers = this.#nodes.map((slice): PeerItem => {
       const standard = { nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `10.99.${slice}.2` };
       return { kind: "peer", ...standard, ...this.#options.peers?.[slice] };
     });
@@ -141,7 +146,7 @@ export class NamespaceCluster {
     if (error !== undefined) throw new Error(`node ${index}: ${error}`);
   }
 
-  async #startTask(index: NodeIndex): Promise<void> {
+  async #startTask(index: TaskIndex): Promise<void> {
     const [task, address, address6] = [
       this.at[`task${index}`],
       `10.0.1.1${index}/24`,
@@ -268,7 +273,7 @@ function buildAssignments(index: NodeIndex, peers: readonly PeerItem[]): readonl
       isSticky: true,
       backends: balanced,
     },
-    task(`t${index}`, getMeshAddress(index), `10.0.1.1${index}/24`),
+    ...(index === 3 ? [] : [task(`t${index}`, getMeshAddress(index), `10.0.1.1${index}/24`)]),
     ...(index === 1 ? [task("t3", gatewayTaskAddress, "10.0.1.13/24")] : []),
   ];
 }
