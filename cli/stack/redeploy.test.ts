@@ -217,22 +217,34 @@ describe("--prune", () => {
   });
 });
 
-test.each([
-  [2, "resumes the paused update", "updating"],
-  [3, "may resume the paused update", "paused"],
-])("previews a deploy of %i replicas after an update of 2 replicas failed: %s", async (replicas, detail, state) => {
+describe("after an update of 2 replicas has failed", () => {
   const file = (image, count) => ({ services: { web: { image, deploy: { replicas: count } } } });
   const getState = () => cluster.world.state.serviceByName("shop_web")?.updateStatus?.state;
-  const created = cluster.pauseUntilServiceExists("shop_web");
-  await deploy("skein", file("app:1", 2));
-  await created;
-  cluster.play("work");
-  await deploy("skein", file("app:2", 2));
-  for (const report of ["1b=ready", "1a=shutdown", "1b=failed:7"]) cluster.play(`report shop_web.${report}`);
-  // A failure at the same instant as the retry would count against the resumed update.
-  cluster.play("wait 1000");
-  expect(getState()).toBe("paused");
-  expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(detail);
-  await deploy("skein", file("app:2", replicas));
-  expect(getState()).toBe(state);
+  beforeEach(async () => {
+    const created = cluster.pauseUntilServiceExists("shop_web");
+    await deploy("skein", file("app:1", 2));
+    await created;
+    cluster.play("work");
+    await deploy("skein", file("app:2", 2));
+    for (const report of ["1b=ready", "1a=shutdown", "1b=failed:7"]) cluster.play(`report shop_web.${report}`);
+    // A failure at the same instant as the retry would count against the resumed update.
+    cluster.play("wait 1000");
+    expect(getState()).toBe("paused");
+  });
+
+  test.each([
+    [2, "resumes the paused update", "updating"],
+    [3, "may resume the paused update", "paused"],
+    [0, "ends the paused update", "completed"],
+  ])("previews a deploy of %i replicas: %s", async (replicas, detail, state) => {
+    expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(detail);
+    await deploy("skein", file("app:2", replicas));
+    expect(getState()).toBe(state);
+  });
+
+  test("scaling to the same replica count leaves the update paused", async () => {
+    await run("skein", "service", "scale", "--detach", "shop_web=2");
+    expect(getState()).toBe("paused");
+    await expect(run("skein", "service", "scale", "shop_web=2")).rejects.toThrow("paused");
+  });
 });

@@ -137,7 +137,8 @@ function previewResume(before: Service | undefined, change: ServiceChange): Part
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
   // After scaling, the managers decide from the state of the tasks at the time of the deploy.
   const isScaled = change.before?.Mode.Replicated?.Replicas !== change.after?.Mode.Replicated?.Replicas;
-  const verb = isScaled ? "may resume" : "resumes";
+  const scaledVerb = change.after?.Mode.Replicated?.Replicas === 0 ? "ends" : "may resume";
+  const verb = isScaled ? scaledVerb : "resumes";
   return isResumed ? { effect: "restart", details: [...details, `${verb} the paused update`] } : {};
 }
 

@@ -1,7 +1,7 @@
 import type { ServiceSpec } from "../../../client/api/service-spec.ts";
 import { CliError } from "../../../client/error.ts";
 import type { WaitTarget } from "../../../client/service/convergence.ts";
-import { sendSpec } from "../../../client/service/spec/send.ts";
+import { sendSpec, wouldOnlyResumeUpdate } from "../../../client/service/spec/send.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
@@ -25,11 +25,12 @@ export const scale = command({
     const waitTargets: WaitTarget[] = [];
     for (const { name, replicas } of scaleRequests) {
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
-      const { before } = await sendSpec(api, service, withReplicas(service.Spec, replicas));
+      const spec = withReplicas(service.Spec, replicas);
+      const sent = wouldOnlyResumeUpdate(service, spec) ? undefined : await sendSpec(api, service, spec);
       terminal.print(`${name} scaled to ${replicas}\n`);
       waitTargets.push({
         id: service.ID,
-        previousUpdateStartTime: before.UpdateStatus?.StartedAt,
+        previousUpdateStartTime: sent?.before.UpdateStatus?.StartedAt,
         ignoresReleaseAndCanary: true,
       });
     }

@@ -52,6 +52,11 @@ export async function sendSpec(
   }
 }
 
+/** Whether sending this spec would change nothing, except that it would retry an update that a failure has paused. */
+export function wouldOnlyResumeUpdate({ Spec, UpdateStatus }: Service, spec: ServiceSpec): boolean {
+  return UpdateStatus?.State.endsWith("paused") === true && UpdateStatus.Phase === undefined && isDeepEqual(Spec, spec);
+}
+
 /** Whether the spec is unchanged since it was read. Ignores the replica count of an autoscaled service. */
 function isSpecUnchanged(current: ServiceSpec, original: ServiceSpec): boolean {
   const isAutoscaled = original.Labels?.["skein.autoscale"] !== undefined;

@@ -53,6 +53,9 @@ test("explains how scaling or a rotation affects a paused update", async () => {
   await user.confirmAction("Scale", "Otherwise it stays paused", { Replicas: "2" });
   expect(planned.rows.serviceByName("shop_db")?.spec.Mode).toEqual({ Replicated: { Replicas: 2 } });
   expect(getState()).toBe("paused");
+  planned.play("wait 1000");
+  await user.confirmAction("Scale", "Otherwise it stays paused", { Replicas: "2" });
+  expect(getState()).toBe("paused");
   planned.play("wait 6000", "work", "wait 6000");
   expect(getState()).toBe("paused");
   await user.confirmAction("Scale", "If the new tasks have recovered, this change resumes the update", {

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { wouldOnlyResumeUpdate } from "../../../../../client/service/spec/send.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Service } from "../../../../../model/api/responses.ts";
 import type { ServiceSpec } from "../../../../../model/service/spec.ts";
@@ -11,8 +12,10 @@ export async function updateService(
   change: (spec: ServiceSpec) => Partial<ServiceSpec>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { Version, Spec } = await callApi<Service>(`/services/${id}`, { signal });
-  await sendChange(`/services/${id}/update?version=${Version.Index}`, { body: { ...Spec, ...change(Spec) }, signal });
+  const service = await callApi<Service>(`/services/${id}`, { signal });
+  const body = { ...service.Spec, ...change(service.Spec) };
+  if (wouldOnlyResumeUpdate(service, body)) return;
+  await sendChange(`/services/${id}/update?version=${service.Version.Index}`, { body, signal });
 }
 
 /**
