@@ -58,7 +58,7 @@ test("explains how scaling or a rotation affects a paused update", async () => {
   expect(getState()).toBe("paused");
   planned.play("wait 6000", "work", "wait 6000");
   expect(getState()).toBe("paused");
-  await user.confirmAction("Scale", "If the new tasks have recovered, this change resumes the update", {
+  await user.confirmAction("Scale", "If the new tasks have recovered, changing a value here resumes the update", {
     Replicas: "3",
   });
   expect(getState()).not.toBe("paused");

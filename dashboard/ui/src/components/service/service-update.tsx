@@ -31,9 +31,9 @@ export function PausedUpdateWarning({ service }: { readonly service: LiveService
   return (
     isUpdatePaused(service) && (
       <p className="error warning">
-        The update of {service.name} is paused because a task failed. If the new tasks have recovered, this change
-        resumes the update. Otherwise it stays paused, unless you scale the service to zero. To return to the previous
-        version, roll the update back first.
+        The update of {service.name} is paused because a task failed. If the new tasks have recovered, changing a value
+        here resumes the update. Otherwise it stays paused, unless you scale the service to zero. To return to the
+        previous version, roll the update back first.
       </p>
     )
   );
