@@ -98,6 +98,7 @@ describe("waiting for convergence", () => {
 
   test("ignores the result of an earlier update", async () => {
     await run(...create, "-d", "nginx");
+    await run("service", "scale", "--detach", "web=1");
     stub.state.updateStatus = { State: "paused", Message: "old", StartedAt: "2026-01-01T00:00:00Z" };
     expect(await run("service", "scale", "web=2")).toMatchObject({ exitCode: 0 });
   });
