@@ -62,8 +62,22 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   holdSlot(draft, service.id, { owner: id, slot, reason: "a failover" });
   reserveVolumes(draft, { ...source, id, to }, now);
   draft.put("standby", { ...standby, isInstalling: true });
-  setFailover(draft, service.id, { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt });
+  const failover: Failover = { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt };
+  const keptVolumes = listKeptVolumes(draft, standby);
+  setFailover(draft, service.id, { ...failover, ...(keptVolumes.length > 0 && { keptVolumes }) });
   return { warnings: [] };
+}
+
+/**
+ * Returns the volumes that will hold the node's old copies, including those that a failed attempt has renamed already.
+ * Call this before the installation, because the node can report a volume as empty while it replaces the files.
+ */
+function listKeptVolumes(view: View, standby: CompleteStandby): readonly string[] {
+  const oldCopies = listOldCopiesToKeep(view, standby);
+  return standby.volumes.flatMap((name) => {
+    const keptName = getKeptVolumeName(name, standby.id);
+    return oldCopies.includes(name) || view.volume(volumeId(standby.to, keptName)) !== undefined ? [keptName] : [];
+  });
 }
 
 export function findStartProblem(
@@ -111,13 +125,9 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
   if (error !== undefined) setFailover(draft, serviceId, { ...failover, state: "failed", endedAt: now, error });
   else {
     const service = getServingService(requireRow(draft, "service", serviceId));
-    const keptVolumes = listOldCopiesToKeep(draft, { ...standby, to }).map((name) =>
-      getKeptVolumeName(name, standbyId),
-    );
-    const kept = keptVolumes.length > 0 && { keptVolumes };
     recoverReplica(draft, { service, slot }, { names, to, abandoned: [from], now });
     draft.put("standby", { ...omit(standby, ["capturedAt", "isInstalling"]), retiredAt: now });
-    setFailover(draft, serviceId, { ...failover, ...outcome, ...kept, state: "completed", endedAt: now });
+    setFailover(draft, serviceId, { ...failover, ...outcome, state: "completed", endedAt: now });
   }
   releaseSlots(draft, serviceId, standbyId);
   return done;

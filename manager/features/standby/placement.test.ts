@@ -302,3 +302,45 @@ test("warns about the last writes when it suggests removing the old copy of a fa
   expect(() => cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("w1") })).toThrow(warning);
   expect(describeSupersededCopy(assertPresent(cluster.state.volume("w1/data"), "the old copy"))).toMatch(warning);
 });
+
+/** Fails over from w1 to m1, and starts the failover back to w1, which still has its old copies. */
+function startFailback() {
+  const cluster = createCluster(["w2"]);
+  const start = (source: string): string => {
+    cluster.refresh();
+    const { id } = cluster.active();
+    cluster.setStatus(source, "down");
+    cluster.start(id);
+    cluster.settle();
+    return id;
+  };
+  const report = (nodeId: string, contents: Record<string, string>): void => {
+    const volumes = Object.entries(contents).map(([name, content]) => ({ name, content }));
+    const { storeId } = assertPresent(cluster.state.volumeReport(nodeId), "the volume report");
+    cluster.run({ kind: "reportVolumes", nodeId, inventory: { storeId, volumes } });
+  };
+  cluster.end(start("w1"));
+  cluster.setStatus("w1", "ready");
+  cluster.plan();
+  const id = start("m1");
+  return { cluster, report, id, keptVolumes: [`data.before-${id}`, `wal.before-${id}`] };
+}
+
+test("lists the kept volumes when the node reports an empty volume in the middle of a failover", () => {
+  const { cluster, report, id, keptVolumes } = startFailback();
+  report("w1", { data: "empty", wal: "data" });
+  cluster.end(id);
+  expect(cluster.service.failover).toMatchObject({ state: "completed", keptVolumes });
+});
+
+test("lists a volume that a failed attempt of the failover has kept", () => {
+  const { cluster, report, id, keptVolumes } = startFailback();
+  cluster.run({ kind: "endFailover", standbyId: id, outcome: { error: "injected failure" } });
+  cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "reverted", hasCopy: true } });
+  cluster.run({ kind: "releaseVolume", id: "w1/data", moveId: id, outcome: "absent" });
+  cluster.run({ kind: "releaseVolume", id: "w1/wal", moveId: id, outcome: "unrelated" });
+  report("w1", { [keptVolumes[0]]: "data", wal: "data" });
+  cluster.start(id);
+  cluster.end(id);
+  expect(cluster.service.failover).toMatchObject({ state: "completed", keptVolumes });
+});
