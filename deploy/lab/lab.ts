@@ -11,7 +11,7 @@ import { findLeftovers, listNetns, removeDirectories } from "./leftovers.ts";
 import { withLock } from "./lock.ts";
 import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot } from "./plan.ts";
 import { buildHostCommand, powerOff, powerOn } from "./power.ts";
-import { findHostProcesses, findInitProcesses, readProcesses } from "./processes.ts";
+import { findHostProcesses, findInitProcesses, readProcesses, sendSignal } from "./processes.ts";
 import { type HostStatus, readHostStatus } from "./status.ts";
 import { removeNetns, setLinkState, setPacketLoss } from "./underlay.ts";
 
@@ -300,12 +300,4 @@ function resolveEngineDirectory(directory: string): string {
 
 function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
-
-function sendSignal(pid: number, signal: "SIGSTOP" | "SIGCONT"): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // The process has already exited.
-  }
 }

@@ -125,3 +125,11 @@ function findLabMarker(environment: string): string {
 function splitOnNul(nulSeparatedText: string): readonly string[] {
   return nulSeparatedText.split("\0").filter((word) => word !== "");
 }
+
+export function sendSignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The process has already exited.
+  }
+}

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
-import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { findHostProcesses, readProcesses, sendSignal } from "../../../deploy/lab/processes.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import {
   docker,
@@ -166,14 +166,20 @@ test("drops no requests while a deploy renames the authentication service", asyn
 });
 
 test("restarts a proxy that was killed", async () => {
-  for (const { pid } of findProxyProcesses("w1")) process.kill(pid, "SIGKILL");
+  const processes = findProxyProcesses("w1");
+  expect(processes).not.toEqual([]);
+  // A worker exits when its master dies, so it may be gone before it gets its own signal.
+  for (const { pid } of processes) sendSignal(pid, "SIGKILL");
   await waitForSite(shop.host, shop.ca, ["w1"]);
 });
 
 test("freezing a host also freezes its proxy", async () => {
   await lab.freeze("w1");
-  await expect.poll(() => findProxyProcesses("w1").map(({ state }) => state)).toEqual(["T", "T"]);
-  await lab.thaw("w1");
+  try {
+    await expect.poll(() => findProxyProcesses("w1").map(({ state }) => state)).toEqual(["T", "T"]);
+  } finally {
+    await lab.thaw("w1");
+  }
   await waitUntilRestored();
 });
 
