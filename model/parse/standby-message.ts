@@ -1,4 +1,4 @@
-import type { CaptureReport, StageReport } from "../volume/standby-protocol.ts";
+import type { CaptureReport, InstallReport, StageReport } from "../volume/standby-protocol.ts";
 import { boundedString, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes about standby copies. They throw BAD_REQUEST. */
@@ -25,7 +25,7 @@ export function parseCaptureId(json: unknown): string {
   return readDocument(schema, { id: json }).id;
 }
 
-export function parseCaptureTime(json: unknown): number {
-  const schema = objectSchema<{ readonly at: number }>({ at: count }, { defaults: { at: 0 } });
-  return readDocument(schema, { at: json }).at;
+export function parseInstallReport(json: unknown): InstallReport {
+  const defaults = { capturedAt: 0, keptVolumes: [] };
+  return readDocument(objectSchema<InstallReport>({ capturedAt: count, keptVolumes: list(text) }, { defaults }), json);
 }

@@ -32,7 +32,7 @@ export type StandbyStep =
   /** Target: makes the received generation the current generation. */
   | { readonly kind: "publish"; readonly captureId: string; readonly capturedAt: Instant }
   | { readonly kind: "pull"; readonly task: TaskItem }
-  /** Target: turns the current generation into the service's volumes. Responds with the generation's capture time. */
+  /** Target: turns the current generation into the service's volumes. Responds with an `InstallReport`. */
   | ({ readonly kind: "install" } & ExistingVolumes)
   /** Target: undoes `install`. Responds with whether the node has a complete copy again. */
   | { readonly kind: "revert" }
@@ -54,6 +54,13 @@ export interface CaptureReport {
   readonly pausedMs: number;
   /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
   readonly error: string;
+}
+
+export interface InstallReport {
+  /** The capture time of the installed generation. */
+  readonly capturedAt: Instant;
+  /** The volumes that now hold the node's old copies, including those that an interrupted attempt has renamed. */
+  readonly keptVolumes: readonly string[];
 }
 
 export interface StandbyDataRequest extends TransferRequest {

@@ -60,7 +60,7 @@ export interface Failover {
   readonly endedAt?: Instant;
   readonly capturedAt: Instant;
   readonly error?: string;
-  /** The volumes in which `to` keeps its old copy from an earlier failover, once this failover has completed. */
+  /** The volumes in which `to` keeps its old copy from an earlier failover. */
   readonly keptVolumes?: readonly string[];
 }
 

@@ -6,7 +6,6 @@ import { volumeId } from "../../../model/cluster/volume.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import type { CompleteStandby, Failover, Standby } from "../../../model/volume/standby.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
@@ -16,7 +15,7 @@ import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes } from "../../operations/volume-switch.ts";
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
-import { findTargetProblem, listOldCopiesToKeep } from "../../volume/move-checks.ts";
+import { findTargetProblem } from "../../volume/move-checks.ts";
 import {
   createFailoverError,
   findSource,
@@ -45,7 +44,7 @@ export interface EndFailover {
   readonly kind: "endFailover";
   readonly standbyId: string;
   /** `capturedAt` is the time of the copy that the node has installed. */
-  readonly outcome: { readonly capturedAt: number } | { readonly error: string };
+  readonly outcome: Pick<Failover, "capturedAt" | "keptVolumes"> | { readonly error: string };
 }
 
 export function startFailover(draft: Draft, command: StartFailover, { now }: Context): CommandResult {
@@ -62,22 +61,8 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   holdSlot(draft, service.id, { owner: id, slot, reason: "a failover" });
   reserveVolumes(draft, { ...source, id, to }, now);
   draft.put("standby", { ...standby, isInstalling: true });
-  const failover: Failover = { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt };
-  const keptVolumes = listKeptVolumes(draft, standby);
-  setFailover(draft, service.id, { ...failover, ...(keptVolumes.length > 0 && { keptVolumes }) });
+  setFailover(draft, service.id, { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt });
   return { warnings: [] };
-}
-
-/**
- * Returns the volumes that will hold the node's old copies, including those that a failed attempt has renamed already.
- * Call this before the installation, because the node can report a volume as empty while it replaces the files.
- */
-function listKeptVolumes(view: View, standby: CompleteStandby): readonly string[] {
-  const oldCopies = listOldCopiesToKeep(view, standby);
-  return standby.volumes.flatMap((name) => {
-    const keptName = getKeptVolumeName(name, standby.id);
-    return oldCopies.includes(name) || view.volume(volumeId(standby.to, keptName)) !== undefined ? [keptName] : [];
-  });
 }
 
 export function findStartProblem(

@@ -4,6 +4,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import type { StandbyOperation } from "../../../model/volume/standby-protocol.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";
@@ -54,7 +55,10 @@ export class SimulatedStandbys {
         files.current = { versions: assertPresent(files.received, "the data"), capturedAt: operation.capturedAt };
         return null;
       case "install":
-        return this.#install(disk, files, operation);
+        return {
+          capturedAt: this.#install(disk, files, operation),
+          keptVolumes: names.map((name) => getKeptVolumeName(name, id)).filter((name) => disk.volumes.has(name)),
+        };
       case "revert":
         if (files.installed !== undefined && names.some((name) => disk.marks.has(name) || !disk.volumes.has(name)))
           return false;

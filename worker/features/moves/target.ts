@@ -9,7 +9,6 @@ import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { RemovalOutcome } from "../../../model/volume/move.ts";
 import {
   type DataRequest,
-  getKeptVolumeName,
   type MoveOperation,
   movedByLabel,
   stagingLabel,
@@ -18,12 +17,12 @@ import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { formatMiB, readFreeSpace } from "../../io/volumes/disk-budget.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
-import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { type LocalVolume, moveFiles, requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
 import {
   isStoppedTask,
   keepFiles,
-  moveFiles,
+  listKeptVolumes,
   removeWithContainers,
   requireReplaceable,
 } from "../../io/volumes/transfer/install.ts";
@@ -124,15 +123,11 @@ export class MoveTarget {
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<readonly string[]> {
     const { moveId, names, source, namesToKeep = [], keepsOldCopies = false } = operation;
     this.#incoming.delete(moveId);
-    const keptNames: string[] = [];
     for (const [index, name] of names.entries()) {
       const staging = await this.#openStaging(moveId, name);
       const existing = await requireReplaceable(this.#engine, name, operation, signal);
-      const keptName = getKeptVolumeName(name, moveId);
       if (existing !== undefined && (keepsOldCopies || namesToKeep.includes(name)))
         await keepFiles(this.#engine, name, existing, moveId);
-      // An interrupted attempt may have kept the data already.
-      if ((await this.#engine.volume(keptName)) !== undefined) keptNames.push(keptName);
       if (existing !== undefined) await removeWithContainers(this.#engine, name, existing);
       const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
       await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
@@ -141,7 +136,7 @@ export class MoveTarget {
       await moveFiles(staging.directory, directory);
       await this.#engine.removeVolume(getStagingName(moveId, name));
     }
-    return keptNames;
+    return await listKeptVolumes(this.#engine, names, moveId);
   }
 
   async discard(

@@ -11,6 +11,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import { movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import {
   getStorageName,
+  type InstallReport,
   type StandbyDataRequest,
   type StandbyOperation,
 } from "../../../model/volume/standby-protocol.ts";
@@ -21,6 +22,7 @@ import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../..
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
 import {
   keepFiles,
+  listKeptVolumes,
   rejectMountPoint,
   removeWithContainers,
   requireReplaceable,
@@ -129,7 +131,7 @@ export class StandbyTarget {
   }
 
   /** Renames the current generation's directories, so no data is copied. Safe to repeat. */
-  async install(operation: Operation<"install">, signal: AbortSignal): Promise<Instant> {
+  async install(operation: Operation<"install">, signal: AbortSignal): Promise<InstallReport> {
     const { names, namesToKeep = [] } = operation;
     this.#refresh = undefined;
     const engine = this.#engine;
@@ -159,7 +161,7 @@ export class StandbyTarget {
       if (volume.users.length > 0) throw precondition(`a container has started to use volume ${name}`);
       await renameDurably(directory, volume.directory);
     }
-    return record.capturedAt;
+    return { capturedAt: record.capturedAt, keptVolumes: await listKeptVolumes(engine, names, this.#id) };
   }
 
   /** Returns false if a volume has been used since `install`. All volumes then stay as they are. */

@@ -1,6 +1,8 @@
-import { lstat, realpath } from "node:fs/promises";
+import { lstat, mkdir, realpath, rename } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
+import { syncDirectory } from "../../../base/io/durable-directory.ts";
+import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import { requireDisk } from "../../engine/volumes/own-disk.ts";
@@ -39,13 +41,41 @@ export async function requireLocalVolume(
   const { directory } = volume;
   const hasDockerVolumeLayout =
     isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
-  const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
-  if (stats?.isDirectory() !== true)
-    throw createVolumeError(`has the mount point "${directory}", which is not a volume directory`);
+  const problem = `has the mount point "${directory}", which is not a volume directory`;
+  if (!hasDockerVolumeLayout) throw createVolumeError(problem);
+  const readStats = () => lstat(directory).catch(() => undefined);
+  const stats = (await readStats()) ?? (await finishMovingFiles(directory).then(readStats));
+  if (stats === undefined)
+    throw createVolumeError(
+      `${problem}: restore that directory, or, if its data is not needed, remove the volume's exited containers and run "docker volume rm ${name}" on that node`,
+    );
+  if (!stats.isDirectory()) throw createVolumeError(problem);
   await requireDisk(name, volume, { needsData });
   // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
   // containers cannot change that part of the path.
   return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };
+}
+
+/**
+ * Moves all files to another volume. The rename is atomic, and fails unless that volume is empty. The empty replacement
+ * for `from` is created first. After a crash, it shows that `from` is missing because its files were moved, and not
+ * because they were deleted or their disk is not mounted.
+ */
+export async function moveFiles(from: VolumeDirectory, to: VolumeDirectory): Promise<void> {
+  await mkdir(getReplacementPath(from), { recursive: true });
+  await syncDirectory(dirname(from));
+  await rename(from, to);
+  for (const path of [dirname(to), dirname(dirname(to))]) await syncDirectory(path);
+  await finishMovingFiles(from);
+}
+
+async function finishMovingFiles(from: string): Promise<void> {
+  await ignoreMissingFile(rename(getReplacementPath(from), from));
+}
+
+/** The replacement is next to `_data`, so that the engine deletes it together with the volume. */
+function getReplacementPath(directory: string): string {
+  return join(dirname(directory), "skein-empty");
 }
 
 const confinementScript = `set -e

@@ -82,7 +82,7 @@ async function getFailover(manager: ManagerBackend, { params }: Call): Promise<A
     CapturedAt: formatRfc3339(capturedAt),
     ...(endedAt !== undefined && { EndedAt: formatRfc3339(endedAt) }),
     ...(error !== undefined && { Error: error }),
-    ...(state === "completed" && keptVolumes !== undefined && { KeptVolumes: keptVolumes }),
+    ...(keptVolumes !== undefined && { KeptVolumes: keptVolumes }),
   };
   return json(200, response);
 }

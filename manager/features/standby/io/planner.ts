@@ -6,7 +6,7 @@ import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { standbyCopyQuery } from "../../../../model/parse/node-queries.ts";
-import { parseCaptureTime } from "../../../../model/parse/standby-message.ts";
+import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
 import type { Failover } from "../../../../model/volume/standby.ts";
 import {
   type Job,
@@ -98,7 +98,10 @@ async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: F
   try {
     const findProblem = () => findFailoverProblem(port.view(), standby, failover);
     const reply = await whileAllowed(port, findProblem, (signal) => runStep(port, standby, request, signal));
-    outcome = { capturedAt: Math.min(parseCaptureTime(reply), port.clock.now()) };
+    const report = parseInstallReport(reply);
+    const keptVolumes = report.keptVolumes.slice(0, volumes.length).map((name) => sanitizeText(name));
+    const capturedAt = Math.min(report.capturedAt, port.clock.now());
+    outcome = { capturedAt, ...(keptVolumes.length > 0 && { keptVolumes }) };
   } catch (error) {
     if (port.signal.aborted || isInterruption(error)) throw error;
     outcome = { error: sanitizeText(getErrorMessage(error)) };

@@ -1,14 +1,12 @@
-import { mkdir, readdir, rename } from "node:fs/promises";
-import { dirname } from "node:path";
+import { readdir } from "node:fs/promises";
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
-import { syncDirectory } from "../../../../base/io/durable-directory.ts";
 import { type ExistingVolumes, getKeptVolumeName, movedByLabel } from "../../../../model/volume/move-protocol.ts";
 import type { Engine, VolumeUser } from "../../../engine/engine.ts";
 import { isMounted } from "../../../engine/volumes/mount-point.ts";
 import { label } from "../../../naming.ts";
 import { listVolumeFiles } from "../file-list.ts";
-import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
+import { type LocalVolume, moveFiles, requireLocalVolume } from "../local-directory.ts";
 
 /* Puts received files into the volume that a task will mount. */
 
@@ -59,6 +57,18 @@ export async function keepFiles(
   await moveFiles(directory, (await requireLocalVolume(engine, keptName)).directory);
 }
 
+/** Asks the engine, because an interrupted attempt may have kept some of the data already. */
+export async function listKeptVolumes(
+  engine: Engine,
+  names: readonly string[],
+  moveId: string,
+): Promise<readonly string[]> {
+  const keptNames: string[] = [];
+  for (const keptName of names.map((name) => getKeptVolumeName(name, moveId)))
+    if ((await engine.volume(keptName)) !== undefined) keptNames.push(keptName);
+  return keptNames;
+}
+
 export async function removeWithContainers(
   engine: Engine,
   name: string,
@@ -68,13 +78,6 @@ export async function removeWithContainers(
   // These containers will not run again, and were kept only for their logs.
   for (const { id } of users) await engine.remove(id);
   await engine.removeVolume(name);
-}
-
-/** Moves all files to another volume. The rename is atomic, and fails unless that volume is empty. */
-export async function moveFiles(from: LocalVolume["directory"], to: LocalVolume["directory"]): Promise<void> {
-  await rename(from, to);
-  await mkdir(from);
-  for (const path of [dirname(to), dirname(dirname(to))]) await syncDirectory(path);
 }
 
 export function isStoppedTask({ state, labels }: VolumeUser): boolean {

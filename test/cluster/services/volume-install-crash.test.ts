@@ -1,0 +1,107 @@
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
+import { MoveTarget } from "../../../worker/features/moves/target.ts";
+import { createStorage } from "../../../worker/features/standby/storage.ts";
+import { StandbyTarget } from "../../../worker/features/standby/target.ts";
+import { requireLocalVolume } from "../../../worker/io/volumes/local-directory.ts";
+
+/** Simulates a crash before or after a change to a directory. All later changes fail too. */
+const crash = vi.hoisted(() => ({
+  stepsLeft: Number.POSITIVE_INFINITY,
+  wrap:
+    (change) =>
+    async (...args) => {
+      if (crash.stepsLeft-- <= 0) throw new Error("crash");
+      const result = await change(...args);
+      if (crash.stepsLeft-- <= 0) throw new Error("crash");
+      return result;
+    },
+}));
+vi.mock(import("node:fs/promises"), async (original) => {
+  const real = await original();
+  return { ...real, rename: crash.wrap(real.rename), mkdir: crash.wrap(real.mkdir) };
+});
+
+const { signal } = new AbortController();
+const names = ["data", "wal"];
+const keptVolumes = ["data.before-op", "wal.before-op"];
+const source = { volumes: [], remappedRoot: "" };
+const operation = { moveId: "op", names, namesToKeep: names, replaceable: [], source };
+const roots = [];
+afterEach(() => {
+  for (const root of roots.splice(0)) fs.rmSync(root, { recursive: true });
+});
+
+/** The node has an old copy and a standby copy of each volume. */
+async function createNode() {
+  const root = fs.mkdtempSync(`${tmpdir()}/skein-install-`);
+  roots.push(root);
+  const engine = new MemoryEngine();
+  engine.volumeRoot = root;
+  const storage = await createStorage(engine, "op");
+  fs.writeFileSync(`${storage}/standby.json`, JSON.stringify({ current: "a", capturedAt: 7, labels: {} }));
+  for (const name of names) {
+    await engine.createVolume(name, {});
+    fs.writeFileSync(`${root}/${name}/_data/file`, `old ${name}`);
+    fs.mkdirSync(`${storage}/a/${name}`, { recursive: true });
+    fs.writeFileSync(`${storage}/a/${name}/file`, `new ${name}`);
+  }
+  for (const method of ["createVolume", "removeVolume"]) engine[method] = crash.wrap(engine[method].bind(engine));
+  return { root, engine };
+}
+
+async function failOver(engine) {
+  return (await new StandbyTarget(engine, "op").install(operation, signal)).keptVolumes;
+}
+
+async function revertAndFailOver(engine) {
+  expect(await new StandbyTarget(engine, "op").revert(operation)).toBe(true);
+  return await failOver(engine);
+}
+
+async function failOverTwice(engine) {
+  await failOver(engine);
+  return await revertAndFailOver(engine);
+}
+
+async function move(engine) {
+  const seed = async ({ name, directory }) => fs.writeFileSync(`${directory}/file`, `new ${name}`);
+  const target = new MoveTarget(engine, async () => undefined, seed);
+  await target.prepare({ ...operation, standbyId: "op" }, signal);
+  return await target.install(operation, signal);
+}
+
+describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
+  test.each([
+    ["repeats a failover", failOver, failOver],
+    ["reverts and retries a failover", failOverTwice, revertAndFailOver],
+    ["repeats a move", move, move],
+  ])("%s after a crash at any step, and keeps the old data", { timeout: 120_000 }, async (_, attempt, retry) => {
+    for (let step = 0; ; step++) {
+      const { root, engine } = await createNode();
+      crash.stepsLeft = step;
+      const result = await attempt(engine).catch((error) => error);
+      const hasCrashed = crash.stepsLeft < 0;
+      crash.stepsLeft = Number.POSITIVE_INFINITY;
+      expect(hasCrashed ? await retry(engine) : result).toEqual(keptVolumes);
+      const contents = [...names, ...keptVolumes].map((name) => fs.readFileSync(`${root}/${name}/_data/file`, "utf8"));
+      expect(contents).toEqual(["new data", "new wal", "old data", "old wal"]);
+      if (!hasCrashed) return expect(step).toBeGreaterThan(20);
+    }
+  });
+
+  test("does not report a kept volume for an empty old copy", async () => {
+    const { root, engine } = await createNode();
+    fs.rmSync(`${root}/data/_data/file`);
+    expect(await failOver(engine)).toEqual(["wal.before-op"]);
+  });
+});
+
+test("does not recreate a volume directory that is missing for another reason", async () => {
+  const { root, engine } = await createNode();
+  fs.rmSync(`${root}/data/_data`, { recursive: true });
+  await expect(requireLocalVolume(engine, "data")).rejects.toThrow('"docker volume rm data"');
+  expect(fs.readdirSync(`${root}/data`)).toEqual([]);
+});
