@@ -1,4 +1,5 @@
-import type { VolumeDecision } from "../../model/api/volume-responses.ts";
+import { CliError } from "../../client/error.ts";
+import type { VolumeCopy, VolumeDecision } from "../../model/api/volume-responses.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
@@ -21,9 +22,10 @@ export const use = command({
     empty: boolFlag("Allow selecting a node whose copy of the volume is missing or empty"),
   },
   arguments: { min: 1 },
-  run: (context, { node, empty }, names) => {
+  run: async (context, { node, empty }, names) => {
     const query = { node: requireNode(node, useUsage), empty: empty === true ? "true" : undefined };
-    return postVolumeDecisions(context, names, { action: "use", query });
+    if (names.length > 1 && empty !== true) await requireData(context, names, query.node);
+    return await postVolumeDecisions(context, names, { action: "use", query });
   },
 });
 
@@ -46,6 +48,19 @@ export const forget = command({
 function requireNode(node: string | undefined, usage: string): string {
   if (node === undefined || node === "") throw createUsageError("skein: the flag --node is required", usage, 1);
   return node;
+}
+
+/** Checks all volumes first, because a task cannot start if only some of its volumes are switched to another node. */
+async function requireData({ api }: Context, names: readonly string[], node: string): Promise<void> {
+  const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+  const usable = copies.filter(
+    ({ Content, Availability }) => Content !== "empty" && Availability !== "missing" && Availability !== "removed",
+  );
+  const missing = names.filter((name) => !usable.some(({ Name }) => Name === name));
+  if (missing.length > 0)
+    throw new CliError(
+      `volume ${missing.join(", ")} has no data on ${node}, so no volume was changed: copy the data there first, or add --empty to start with an empty volume`,
+    );
 }
 
 function postVolumeDecisions(

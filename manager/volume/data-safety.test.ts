@@ -5,6 +5,7 @@ import { findRetryableReturn } from "../features/moves/move-start.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { formatLostDataHint } from "./hints.ts";
 
 const nodeId = asId<"node">("m1");
 
@@ -80,4 +81,23 @@ test("does not offer the copy of a failed move to another replica whose node is 
   const { id: moveId, stoppedAt } = world.state.serviceByName("db").move;
   world.mustRun({ kind: "releaseVolume", id: "w3/data", moveId, outcome: "modified" });
   expect(world.state.volume("w3/data")).toMatchObject({ replacedBy: "w1", copiedAt: stoppedAt });
+});
+
+test.each([
+  ["modified", "modified", true],
+  ["modified", "absent", false],
+  ["modified", "unrelated", false],
+])("offers the copy of a failed move only if it has all volumes (%s, %s)", (data, wal, isOffered) => {
+  const scenario = new ScenarioRunner();
+  const { world } = scenario;
+  const join = (name) => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
+  for (const line of ["availability m1 pause", ...join("w1"), "create db volume=data:/data volume+=wal:/wal", "work"])
+    scenario.run(line);
+  for (const line of ["holds w1 data wal", ...join("w2"), "move db w2 1", "move db stop", "work"]) scenario.run(line);
+  for (const line of ["holds w2 data wal", "move db fail", "kill w1"]) scenario.run(line);
+  const { id: moveId } = world.state.serviceByName("db").move;
+  for (const [name, outcome] of Object.entries({ data, wal }))
+    world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
+  const lost = { names: ["data", "wal"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
+  expect(formatLostDataHint(world.state, lost).includes("volume use data wal --node w2")).toBe(isOffered);
 });

@@ -41,7 +41,11 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const { names, hostname, serviceName, labels, slotFlag } = lost;
   const volumes = names.join(" ");
   const copies = [...view.volumesNamed(names[0] ?? "")].filter(
-    (copy) => copy.replacedBy === hostname && copy.content === "data" && getAvailability(view, copy) === "available",
+    (copy) =>
+      copy.replacedBy === hostname &&
+      copy.content === "data" &&
+      getAvailability(view, copy) === "available" &&
+      !isPartlyMoved(view, copy, names),
   );
   const movedCopy = copies.find(({ copiedAt }) => copiedAt !== undefined);
   const oldCopy = copies.find(({ copiedAt }) => copiedAt === undefined);
@@ -73,6 +77,11 @@ export function describeDetachedCopy(view: View, copy: Volume): string {
     return `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`;
   if (copy.isUnmounted === true) return `is on a disk that is not mounted on ${hostname}; mount that disk`;
   return `was on ${hostname}, but that node now has a different host or Docker data directory; stop the service and restore the volume`;
+}
+
+/** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
+export function isPartlyMoved(view: View, { nodeId, copiedAt }: Volume, names: readonly string[]): boolean {
+  return names.some((name) => view.volume(volumeId(nodeId, name))?.copiedAt !== copiedAt);
 }
 
 /** Includes the time, because the task may have run on the source again since the move failed. */

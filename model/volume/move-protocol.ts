@@ -61,8 +61,8 @@ export type MoveOperation =
    */
   | (MoveOperationBase & { readonly kind: "verify" })
   /**
-   * Deletes the data of a failed move from the target node. With `isLastCopy`, an installed volume stays. Responds with a
-   * `RemovalOutcome`.
+   * Deletes the data of a failed move from the target node. With `isLastCopy`, a complete volume stays. Responds with a
+   * `RemovalOutcome`, or with "installed" if it has finished an interrupted `install` and must be repeated.
    */
   | { readonly kind: "discard"; readonly moveId: string; readonly name: string; readonly isLastCopy?: boolean }
   /** Deletes the old copy of a moved volume, unless its files have changed. Responds with a `RemovalOutcome`. */

@@ -28,7 +28,7 @@ import {
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
 import { isAwaitingFirstReplicas, listSlots } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag } from "../../volume/hints.ts";
+import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, isPartlyMoved } from "../../volume/hints.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -315,12 +315,14 @@ export function describeOutdatedDestination(view: View, replica: Replica, nodeId
 /** A move leaves an old copy behind. */
 function describeNewerOldCopies(view: View, replica: Replica, time: number): readonly string[] {
   const lostCopies = listOwnCopies(view, replica).filter((copy) => !isReachable(view, copy));
+  const lostNames = lostCopies.map(({ name }) => name);
   const oldCopies = lostCopies.flatMap(({ name, hostname }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>
         copy.replacedBy === hostname &&
         copy.content === "data" &&
         (copy.copiedAt ?? copy.supersededAt ?? 0) > time &&
+        !isPartlyMoved(view, copy, lostNames) &&
         isReachable(view, copy),
     ),
   );

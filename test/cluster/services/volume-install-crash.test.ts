@@ -52,6 +52,10 @@ async function createNode() {
   return { root, engine };
 }
 
+function readFiles(root) {
+  return [...names, ...keptVolumes].map((name) => fs.readFileSync(`${root}/${name}/_data/file`, "utf8"));
+}
+
 async function failOver(engine) {
   return (await new StandbyTarget(engine, "op").install(operation, signal)).keptVolumes;
 }
@@ -86,10 +90,41 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
       const hasCrashed = crash.stepsLeft < 0;
       crash.stepsLeft = Number.POSITIVE_INFINITY;
       expect(hasCrashed ? await retry(engine) : result).toEqual(keptVolumes);
-      const contents = [...names, ...keptVolumes].map((name) => fs.readFileSync(`${root}/${name}/_data/file`, "utf8"));
-      expect(contents).toEqual(["new data", "new wal", "old data", "old wal"]);
+      expect(readFiles(root)).toEqual(["new data", "new wal", "old data", "old wal"]);
       if (!hasCrashed) return expect(step).toBeGreaterThan(20);
     }
+  });
+
+  test("keeps all new data if the source is lost after a move has begun to install it", {
+    timeout: 120_000,
+  }, async () => {
+    let checkedSteps = 0;
+    for (let step = 0, hasCrashed = true; hasCrashed; step++) {
+      const { root, engine } = await createNode();
+      crash.stepsLeft = step;
+      await move(engine).catch((error) => expect(error.message).toBe("crash"));
+      hasCrashed = crash.stepsLeft < 0;
+      crash.stepsLeft = Number.POSITIVE_INFINITY;
+      if (!fs.existsSync(`${root}/data.before-op`)) continue;
+      const target = new MoveTarget(engine, async () => undefined);
+      const discard = (name) => target.discard({ moveId: "op", name, isLastCopy: true }, signal);
+      for (const name of names) await discard(name);
+      for (const name of names) expect(await discard(name)).toBe("modified");
+      expect(readFiles(root)).toEqual(["new data", "new wal", "old data", "old wal"]);
+      expect(fs.readdirSync(root).join()).not.toContain("skein-move");
+      checkedSteps++;
+    }
+    expect(checkedSteps).toBeGreaterThan(20);
+  });
+
+  test("does not install a staging volume that was receiving data again when the source was lost", async () => {
+    const { root, engine } = await createNode();
+    vi.spyOn(engine, "removeVolume").mockRejectedValueOnce(new Error("crash"));
+    await expect(move(engine)).rejects.toThrow("crash");
+    const target = new MoveTarget(engine, async () => undefined);
+    await target.prepare(operation, signal);
+    expect(await target.discard({ moveId: "op", name: "wal", isLastCopy: true }, signal)).toBe("unrelated");
+    expect(fs.readFileSync(`${root}/wal/_data/file`, "utf8")).toBe("old wal");
   });
 
   test("does not report a kept volume for an empty old copy", async () => {

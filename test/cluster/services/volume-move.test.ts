@@ -185,11 +185,35 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     });
     expect(advice).toMatch(/use the complete copy from \S+Z that a failed move left on w2 with/);
     expect(advice).not.toContain("older data");
+    const before = await world.copies("gone_data");
+    expect(await cli("volume", "use", "gone_data", "gone_wal", "--node", "w2")).toMatchObject({
+      exitCode: 1,
+      stdout: "",
+      stderr: expect.stringContaining("volume gone_wal has no data on w2"),
+    });
+    expect(await world.copies("gone_data")).toEqual(before);
     expect(await cli("volume", "use", "gone_data", "--node", "w2")).toMatchObject({
       exitCode: 0,
       stdout: "gone_data\n",
     });
     await world.untilRunningOn("gone", "w2");
+  });
+
+  test("finishes an interrupted installation if the source has lost the volume", async () => {
+    await world.createService("half");
+    const [source, target] = [world.node("w1").engine, world.node("w2").engine];
+    beforeFinalPass(() => {
+      vi.spyOn(target, "createVolume").mockImplementationOnce(async () => {
+        for (const { id } of (await source.volume("half_data")).users) await source.remove(id);
+        await source.removeVolume("half_data");
+        throw new Error("injected failure");
+      });
+    });
+    expect(await world.move("half", "w2")).toMatchObject({ State: "failed" });
+    await until("the end of the cleanup", async () => (await world.copies("half_data"))["w2"]?.Reserved !== true);
+    expect((await world.copies("half_data"))["w2"]).toMatchObject({ Superseded: true });
+    expect(fs.readdirSync(world.path("w2", "half_data"))).toEqual(["base"]);
+    expect((await target.volume("half_data")).labels).toMatchObject({ owner: "half" });
   });
 
   test("prints how to get the data back when a service is stopped after its volume was deleted", async () => {

@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { RemovalOutcome } from "../../../model/volume/move.ts";
 import {
@@ -28,6 +29,7 @@ import {
 } from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges, transferReserveBytes } from "../../io/volumes/transfer/pass.ts";
 import { requireRsync } from "../../io/volumes/transfer/rsync.ts";
+import { readInstallRecord, removeInstallRecord, writeInstallRecord } from "./install-record.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
@@ -36,6 +38,13 @@ type Operation<Kind> = MoveOperation & { readonly kind: Kind };
  * accepts no tasks.
  */
 const spaceMargin = { factor: 1.1, bytes: transferReserveBytes } as const;
+
+interface Replacement {
+  readonly labels: Labels;
+  readonly existing: LocalVolume | undefined;
+  /** Whether the files of the existing volume are kept in a new volume. */
+  readonly keepsFiles: boolean;
+}
 
 interface IncomingMove {
   readonly names: readonly string[];
@@ -73,7 +82,9 @@ export class MoveTarget {
     await this.#pullImage(task, signal);
     for (const name of names) {
       await this.#engine.createVolume(getStagingName(moveId, name), { [stagingLabel]: moveId });
-      const { directory } = await this.#openStaging(moveId, name);
+      const staging = await this.#openStaging(moveId, name);
+      await removeInstallRecord(staging);
+      const { directory } = staging;
       await requireRsync(directory, signal);
       if (standbyId !== undefined && (await readdir(directory)).length === 0)
         await this.#seedVolume?.({ standbyId, name, directory }, signal);
@@ -123,27 +134,57 @@ export class MoveTarget {
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<readonly string[]> {
     const { moveId, names, source, namesToKeep = [], keepsOldCopies = false } = operation;
     this.#incoming.delete(moveId);
-    for (const [index, name] of names.entries()) {
-      const staging = await this.#openStaging(moveId, name);
+    const volumes = [];
+    for (const [index, name] of names.entries())
+      volumes.push({
+        name,
+        labels: source.volumes[index]?.labels ?? {},
+        staging: await this.#openStaging(moveId, name),
+      });
+    for (const { staging, labels } of volumes) await writeInstallRecord(staging, { labels });
+    for (const { name, labels } of volumes) {
       const existing = await requireReplaceable(this.#engine, name, operation, signal);
-      if (existing !== undefined && (keepsOldCopies || namesToKeep.includes(name)))
-        await keepFiles(this.#engine, name, existing, moveId);
-      if (existing !== undefined) await removeWithContainers(this.#engine, name, existing);
-      const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
-      await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
-      const { directory, users } = await requireLocalVolume(this.#engine, name);
-      if (users.length > 0) throw precondition(`a container has started to use volume ${name}`);
-      await moveFiles(staging.directory, directory);
-      await this.#engine.removeVolume(getStagingName(moveId, name));
+      const keepsFiles = keepsOldCopies || namesToKeep.includes(name);
+      await this.#replaceVolume(moveId, name, { labels, existing, keepsFiles });
     }
     return await listKeptVolumes(this.#engine, names, moveId);
+  }
+
+  async #replaceVolume(moveId: string, name: string, { labels, existing, keepsFiles }: Replacement): Promise<void> {
+    const staging = await this.#openStaging(moveId, name);
+    if (existing !== undefined && keepsFiles) await keepFiles(this.#engine, name, existing, moveId);
+    if (existing !== undefined) await removeWithContainers(this.#engine, name, existing);
+    await this.#engine.createVolume(name, { ...omit(labels, [stagingLabel]), [movedByLabel]: moveId });
+    const { directory, users } = await requireLocalVolume(this.#engine, name);
+    if (users.length > 0) throw precondition(`a container has started to use volume ${name}`);
+    await moveFiles(staging.directory, directory);
+    await this.#engine.removeVolume(getStagingName(moveId, name));
+  }
+
+  /** Returns false if there is no complete data left to install. Always keeps the old data, because the source is lost. */
+  async #finishInstall(moveId: string, name: string, signal: AbortSignal): Promise<boolean> {
+    const found = await this.#engine.volume(getStagingName(moveId, name));
+    const record = found && (await readInstallRecord(found));
+    if (record === undefined) return false;
+    const { directory } = await this.#openStaging(moveId, name);
+    const isCreated = (await this.#engine.volume(name))?.labels[movedByLabel] === moveId;
+    if (isCreated && (await readdir(directory)).length === 0) return false;
+    const existing = await requireReplaceable(
+      this.#engine,
+      name,
+      { moveId, replaceable: [], namesToKeep: [name] },
+      signal,
+    );
+    await this.#replaceVolume(moveId, name, { labels: record.labels, existing, keepsFiles: true });
+    return true;
   }
 
   async discard(
     { moveId, name, isLastCopy = false }: Operation<"discard">,
     signal: AbortSignal,
-  ): Promise<RemovalOutcome> {
+  ): Promise<RemovalOutcome | "installed"> {
     this.#incoming.delete(moveId);
+    if (isLastCopy && (await this.#finishInstall(moveId, name, signal))) return "installed";
     await this.#engine.removeVolume(getStagingName(moveId, name));
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";

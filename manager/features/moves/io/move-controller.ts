@@ -157,11 +157,12 @@ class MovePlanner {
       if (moveId !== undefined && !isLastCopy && !(await this.#stillExist(currentCopies)))
         return await this.#port.clock.sleep(recheckMs, this.#port.signal);
       const deadline = { ms: longOperationMs, signal: this.#port.signal };
-      const outcome = parseRemovalOutcome(
-        await withDeadline(this.#port, nodeId, deadline, (signal) =>
-          runMoveOperation(this.#port, nodeId, operation, signal),
-        ),
+      const reply = await withDeadline(this.#port, nodeId, deadline, (signal) =>
+        runMoveOperation(this.#port, nodeId, operation, signal),
       );
+      // The copy stays reserved for now. A volume report from before the installation would otherwise drop its record.
+      if (reply === "installed") return await this.#port.clock.sleep(recheckMs, this.#port.signal);
+      const outcome = parseRemovalOutcome(reply);
       await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
       this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
     });
