@@ -20,7 +20,9 @@ export async function execInService(host: string, service: string, ...command: r
     try {
       return await engine(host, "exec", container, ...command);
     } catch (error) {
-      if (!/is paused|a paused container|has paused/.test(getErrorMessage(error))) throw error;
+      // If the pause begins between the creation and the start of the exec, the CLI prints only the status code.
+      if (!/is paused|a paused container|has paused|upgrade to tcp, received 409/.test(getErrorMessage(error)))
+        throw error;
     }
   }
 }
