@@ -1,3 +1,4 @@
+import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import { CliError } from "../../client/error.ts";
 import type { VolumeCopy, VolumeDecision } from "../../model/api/volume-responses.ts";
 import { type Context, command, createUsageError } from "../command.ts";
@@ -24,7 +25,7 @@ export const use = command({
   arguments: { min: 1 },
   run: async (context, { node, empty }, names) => {
     const query = { node: requireNode(node, useUsage), empty: empty === true ? "true" : undefined };
-    if (names.length > 1 && empty !== true) await requireData(context, names, query.node);
+    if (names.length > 1) await requireUsable(context, names, query.node, empty === true);
     return await postVolumeDecisions(context, names, { action: "use", query });
   },
 });
@@ -51,13 +52,18 @@ function requireNode(node: string | undefined, usage: string): string {
 }
 
 /** Checks all volumes first, because a task cannot start if only some of its volumes are switched to another node. */
-async function requireData({ api }: Context, names: readonly string[], node: string): Promise<void> {
+async function requireUsable(
+  { api }: Context,
+  names: readonly string[],
+  node: string,
+  allowsEmpty: boolean,
+): Promise<void> {
   const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
-  const usable = copies.filter(
-    ({ Content, Availability }) => Content !== "empty" && Availability !== "missing" && Availability !== "removed",
-  );
-  const missing = names.filter((name) => !usable.some(({ Name }) => Name === name));
-  if (missing.length > 0)
+  const existing = copies.filter(({ Availability }) => Availability !== "missing" && Availability !== "removed");
+  const reserved = existing.find(({ Name, Reserved }) => Reserved === true && names.includes(Name));
+  if (reserved !== undefined) throw new CliError(describeReservedCopy(reserved.Name, node));
+  const missing = names.filter((name) => !existing.some(({ Name, Content }) => Name === name && Content !== "empty"));
+  if (missing.length > 0 && !allowsEmpty)
     throw new CliError(
       `volume ${missing.join(", ")} has no data on ${node}, so no volume was changed: copy the data there first, or add --empty to start with an empty volume`,
     );

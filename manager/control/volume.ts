@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { precondition, SkeinError } from "../../base/error.ts";
+import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { clearAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -38,6 +39,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const copies = requireCopies(draft, name, now);
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
+  if (existingCopy?.reservedBy !== undefined) throw precondition(describeReservedCopy(name, hostname));
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start with an empty volume";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);

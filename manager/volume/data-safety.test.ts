@@ -83,11 +83,8 @@ test("does not offer the copy of a failed move to another replica whose node is 
   expect(world.state.volume("w3/data")).toMatchObject({ replacedBy: "w1", copiedAt: stoppedAt });
 });
 
-test.each([
-  ["modified", "modified", true],
-  ["modified", "absent", false],
-  ["modified", "unrelated", false],
-])("offers the copy of a failed move only if it has all volumes (%s, %s)", (data, wal, isOffered) => {
+/** Fails a move of two volumes from w1 to w2 during the switch. w1 is down, and w2 has not cleaned up yet. */
+function loseSourceDuringSwitch() {
   const scenario = new ScenarioRunner();
   const { world } = scenario;
   const join = (name) => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
@@ -96,8 +93,44 @@ test.each([
   for (const line of ["holds w1 data wal", ...join("w2"), "move db w2 1", "move db stop", "work"]) scenario.run(line);
   for (const line of ["holds w2 data wal", "move db fail", "kill w1"]) scenario.run(line);
   const { id: moveId } = world.state.serviceByName("db").move;
-  for (const [name, outcome] of Object.entries({ data, wal }))
-    world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
+  const release = (name, outcome) => world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
   const lost = { names: ["data", "wal"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
-  expect(formatLostDataHint(world.state, lost).includes("volume use data wal --node w2")).toBe(isOffered);
+  return { scenario, world, release, getHint: () => formatLostDataHint(world.state, lost) };
+}
+
+test.each([
+  ["modified", true],
+  ["absent", false],
+  ["unrelated", false],
+])("offers the copy of a failed move only if it has all volumes (second volume: %s)", (outcome, isOffered) => {
+  const { release, getHint } = loseSourceDuringSwitch();
+  release("data", "modified");
+  release("wal", outcome);
+  expect(getHint().includes("volume use data wal --node w2")).toBe(isOffered);
 });
+
+test.each([false, true])("rejects the selection of a copy until it is cleaned up (--empty: %s)", (allowEmpty) => {
+  const { world, release } = loseSourceDuringSwitch();
+  const use = () => world.mustRun({ kind: "useVolume", name: "data", nodeId: "w2", allowEmpty });
+  expect(use).toThrow("may be incomplete");
+  expect(world.state.volume("w1/data").isStale).toBeUndefined();
+  release("data", "modified");
+  use();
+  expect(world.state.volume("w2/data")).toMatchObject({ isChosen: true });
+});
+
+test("points to the target of a failed move before it suggests an empty volume", () => {
+  const { scenario, getHint } = loseSourceDuringSwitch();
+  scenario.run("kill w2");
+  expect(getHint()).toMatch(/wait until w2 .* complete copy.*, or start with an empty volume/);
+});
+
+test.each([["forget data w1"], ["revive w1", "holds w1", "forget data w1"]])(
+  "keeps the copy of a failed move after the lost source was abandoned (%s)",
+  (...lines) => {
+    const { scenario, world, release } = loseSourceDuringSwitch();
+    for (const line of lines) scenario.run(line);
+    release("data", "modified");
+    expect(world.state.volume("w2/data")).toMatchObject({ replacedBy: "w1", copiedAt: expect.any(Number) });
+  },
+);

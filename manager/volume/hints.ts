@@ -7,7 +7,7 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isOutdatedCopy, listReplacements, traceReplacements } from "../../model/volume/mark.ts";
 import { isComplete } from "../../model/volume/standby.ts";
-import { getAvailability } from "./copies.ts";
+import { getAvailability, isDetached } from "./copies.ts";
 
 /* The advice for a task that waits for its volume data. Fixes that keep data come first. */
 
@@ -43,6 +43,7 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const copies = [...view.volumesNamed(names[0] ?? "")].filter(
     (copy) =>
       copy.replacedBy === hostname &&
+      copy.reservedBy === undefined &&
       copy.content === "data" &&
       getAvailability(view, copy) === "available" &&
       !isPartlyMoved(view, copy, names),
@@ -65,7 +66,16 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   ];
   const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
   if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
-  return `if the data is permanently lost, ${fixes.join(", or ")}`;
+  return `if the data is permanently lost, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
+}
+
+/** Only the target of a failed move knows whether it has received all of the data. */
+function listCleanupFixes(view: View, { names, serviceName }: LostData): readonly string[] {
+  const move = view.serviceByName(serviceName)?.move;
+  if (move?.stoppedAt === undefined) return [];
+  const copy = names.flatMap((name) => [...view.volumesNamed(name)]).find(({ reservedBy }) => reservedBy === move.id);
+  if (copy === undefined || isDetached(view, copy)) return [];
+  return [`wait until ${copy.hostname} is up and has checked whether a failed move left a complete copy there`];
 }
 
 /** Returns a clause that says what happened to the copy, followed by the fix that brings the copy back. */

@@ -7,7 +7,7 @@ import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
-import { getHostname } from "../../model/node/description.ts";
+import { getHostname, getNodeName } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
@@ -173,13 +173,24 @@ export function listOldCopiesToKeep(
   });
 }
 
+/** Returns the move that has reserved the copy, unless its service has started another move since then. */
+export function findReservingMove(view: View, { reservedBy }: Volume): Service["move"] {
+  return reservedBy === undefined ? undefined : [...view.services()].find(({ move }) => move?.id === reservedBy)?.move;
+}
+
 /**
- * Returns a current copy of the volume that was deleted, or whose node is down or removed. The copy that a failed move has
- * installed must then stay.
+ * Returns the hostname of a current copy that was deleted, or whose node is down or removed. The copy that a failed move
+ * has installed must then stay. The source of that move counts even after a user has abandoned it.
  */
-export function findLostSource(view: View, name: string): Volume | undefined {
+export function findLostSource(view: View, installed: Volume): string | undefined {
   const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
-  return [...view.volumesNamed(name)].filter(mayHoldLocalData).find(isLost);
+  const from = findReservingMove(view, installed)?.from;
+  const source = from === undefined ? undefined : view.volume(volumeId(from, installed.name));
+  if (from !== undefined && source === undefined) return getNodeName(view, from);
+  const copies = [...view.volumesNamed(installed.name)];
+  const lost = copies.filter((copy) => mayHoldLocalData(copy) || copy.nodeId === from).find(isLost);
+  // The lost copy may belong to another replica, which must not be offered this data.
+  return lost && (source ?? lost).hostname;
 }
 
 /** Checks whether an active move can continue, and returns the reason if it cannot. */

@@ -33,6 +33,7 @@ import type { Draft } from "../../store/draft.ts";
 import {
   findLostSource,
   findMoveProblem,
+  findReservingMove,
   findServiceProblem,
   findSourceProblem,
   findTargetProblem,
@@ -290,15 +291,12 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
 
 /** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
 function keepCopy(draft: Draft, copy: Volume): Volume {
-  const { name, reservedBy: moveId, supersededAt = 0 } = copy;
+  const { reservedBy: moveId, supersededAt = 0 } = copy;
   const kept = omit(copy, ["reservedBy", "expiresAt", "fingerprint"]);
-  const lost = findLostSource(draft, name);
-  if (lost === undefined) return kept;
-  if (moveId === undefined) return { replacedBy: lost.hostname, ...kept };
-  const move = [...draft.services()].find((service) => service.move?.id === moveId)?.move;
-  // The lost copy may belong to another replica, which must not be offered this data.
-  const source = (move && draft.volume(volumeId(move.from, name))) ?? lost;
-  return { ...kept, replacedBy: source.hostname, copiedAt: move?.stoppedAt ?? supersededAt };
+  const replacedBy = findLostSource(draft, copy);
+  if (replacedBy === undefined) return kept;
+  if (moveId === undefined) return { replacedBy, ...kept };
+  return { ...kept, replacedBy, copiedAt: findReservingMove(draft, copy)?.stoppedAt ?? supersededAt };
 }
 
 function setMove(draft: Draft, service: Service, move: VolumeMove): void {

@@ -5,7 +5,7 @@ import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
 import { createStorage } from "../../../worker/features/standby/storage.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
-import { requireLocalVolume } from "../../../worker/io/volumes/local-directory.ts";
+import { moveFiles, requireLocalVolume } from "../../../worker/io/volumes/local-directory.ts";
 
 /** Simulates a crash before or after a change to a directory. All later changes fail too. */
 const crash = vi.hoisted(() => ({
@@ -132,6 +132,16 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     fs.rmSync(`${root}/data/_data/file`);
     expect(await failOver(engine)).toEqual(["wal.before-op"]);
   });
+});
+
+test("makes a volume mountable again during the cleanup after a crash", async () => {
+  const { root, engine } = await createNode();
+  await engine.createVolume("kept", {});
+  crash.stepsLeft = 3;
+  await expect(moveFiles(`${root}/data/_data`, `${root}/kept/_data`)).rejects.toThrow("crash");
+  crash.stepsLeft = Number.POSITIVE_INFINITY;
+  await new MoveTarget(engine, async () => undefined).discard({ moveId: "op", name: "data" }, signal);
+  expect(fs.readdirSync(`${root}/data/_data`)).toEqual([]);
 });
 
 test("does not recreate a volume directory that is missing for another reason", async () => {

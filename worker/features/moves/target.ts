@@ -18,7 +18,12 @@ import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { formatMiB, readFreeSpace } from "../../io/volumes/disk-budget.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
-import { type LocalVolume, moveFiles, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import {
+  finishMovingFiles,
+  type LocalVolume,
+  moveFiles,
+  requireLocalVolume,
+} from "../../io/volumes/local-directory.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
 import {
   isStoppedTask,
@@ -188,6 +193,7 @@ export class MoveTarget {
     await this.#engine.removeVolume(getStagingName(moveId, name));
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
+    await finishMovingFiles(found.directory);
     if (found.labels[movedByLabel] !== moveId) return "unrelated";
     if (isLastCopy) return "modified";
     // Keep the volume if it is in use or was modified, because the move may in fact have succeeded. The leader can

@@ -43,8 +43,8 @@ export async function requireLocalVolume(
     isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
   const problem = `has the mount point "${directory}", which is not a volume directory`;
   if (!hasDockerVolumeLayout) throw createVolumeError(problem);
-  const readStats = () => lstat(directory).catch(() => undefined);
-  const stats = (await readStats()) ?? (await finishMovingFiles(directory).then(readStats));
+  await finishMovingFiles(directory);
+  const stats = await lstat(directory).catch(() => undefined);
   if (stats === undefined)
     throw createVolumeError(
       `${problem}: restore that directory, or, if its data is not needed, remove the volume's exited containers and run "docker volume rm ${name}" on that node`,
@@ -69,7 +69,9 @@ export async function moveFiles(from: VolumeDirectory, to: VolumeDirectory): Pro
   await finishMovingFiles(from);
 }
 
-async function finishMovingFiles(from: string): Promise<void> {
+/** Does nothing unless `moveFiles` has renamed the directory and has not replaced it yet. */
+export async function finishMovingFiles(from: string): Promise<void> {
+  if (!isAbsolute(from) || (await lstat(from).catch(() => undefined)) !== undefined) return;
   await ignoreMissingFile(rename(getReplacementPath(from), from));
 }
 

@@ -146,7 +146,7 @@ class MovePlanner {
       return node?.status.state === "ready" && isReportAwaited(view, node);
     });
     if (isUncertain || !acceptsMoves(this.#port, nodeId)) return now + recheckMs;
-    const isLastCopy = findLostSource(view, name) !== undefined;
+    const isLastCopy = findLostSource(view, copy) !== undefined;
     const operation: MoveOperation =
       moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name, isLastCopy };
     const currentCopies = [...view.volumesNamed(name)].filter(

@@ -123,7 +123,7 @@ async function checkCopy(port: LeaderPort, standbyId: string, signal: AbortSigna
 
 async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
   const { id: standbyId, to } = standby;
-  // A user may have selected an installed volume with "skein volume use". The volumes must then stay.
+  // A volume that has lost its reservation may be in use, for example after a state restore. The volumes must then stay.
   const isReserved = standby.volumes.every((name) => port.view().volume(volumeId(to, name))?.reservedBy === standbyId);
   const hasCopy =
     isReserved &&
