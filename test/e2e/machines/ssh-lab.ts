@@ -5,7 +5,12 @@ import { fileURLToPath } from "node:url";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, planHosts, repositoryRoot } from "../../../deploy/lab/plan.ts";
-import { findInitProcesses, labMarkerVariable, readProcesses } from "../../../deploy/lab/processes.ts";
+import {
+  findInitProcesses,
+  labMarkerVariable,
+  type ProcessInfo,
+  readProcesses,
+} from "../../../deploy/lab/processes.ts";
 import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay } from "../../../deploy/lab/underlay.ts";
 import { dockerCliDirectory } from "../../../deploy/setup/docker-cli.ts";
 import { installPackages } from "../../../deploy/setup/packages.ts";
@@ -110,7 +115,7 @@ export class SshLab {
   }
 
   async powerOff(host: string): Promise<void> {
-    const pid = this.#findInit(host);
+    const pid = this.#findInit(host)?.pid;
     await disconnectFromUnderlay(this.plan(host));
     if (pid !== undefined) process.kill(pid, "SIGKILL");
     await until({ what: `${host} to be off`, timeoutMs: 30_000 }, async () => this.#findInit(host) === undefined);
@@ -144,7 +149,8 @@ export class SshLab {
     });
     await until({ what: `${host} to boot`, timeoutMs: 120_000, everyMs: 500 }, async () => {
       if (child.exitCode !== null) throw new Error(`${host} failed to boot: ${output}`);
-      if (!output.includes("ready\n")) return false;
+      // PID 1 has no readable marker during an exec, so wait until its last exec has finished.
+      if (this.#findInit(host)?.argv[0] !== "/lib/systemd/systemd") return false;
       return /^(running|degraded)/.test((await this.try(host, "systemctl is-system-running --wait")).stdout);
     });
   }
@@ -178,14 +184,14 @@ echo 'bob ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/bob`;
       ];
       return ["nsenter", `--net=/run/netns/${this.plan(host).netns}`, "env", "-i", "-C", this.home, ...environment];
     }
-    const pid = this.#findInit(host);
+    const pid = this.#findInit(host)?.pid;
     if (pid === undefined) throw new Error(`${host} is off`);
     const namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
     const environment = ["HOME=/root", "LC_ALL=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", `PATH=${path}`];
     return ["nsenter", "--target", `${pid}`, ...namespaces, "--", "env", "-i", ...environment];
   }
 
-  #findInit(host: string): number | undefined {
-    return findInitProcesses(readProcesses(), this.#lab).find(({ mark }) => mark === `${this.#lab}/${host}`)?.pid;
+  #findInit(host: string): ProcessInfo | undefined {
+    return findInitProcesses(readProcesses(), this.#lab).find(({ mark }) => mark === `${this.#lab}/${host}`);
   }
 }
