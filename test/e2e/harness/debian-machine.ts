@@ -53,7 +53,7 @@ export class DebianMachine {
     const output = await this.#switchOn({ MACHINE_ROOT: this.#directory, IMAGE_COMMAND: imageCommand });
     if (!output.endsWith("ready\n")) throw new Error(`the Debian host failed to boot: ${output}`);
     const isUp = async (): Promise<boolean> => {
-      if (this.#init() === undefined) return false; // The host's PID 1 has not started systemd yet.
+      if (this.#init()?.argv[0] !== "/lib/systemd/systemd") return false; // The host's PID 1 has not started systemd yet.
       return /^(running|degraded)/.test((await this.try("systemctl is-system-running")).stdout);
     };
     await until({ what: "the machine to be up", timeoutMs: bootMs, everyMs: 200 }, isUp);
