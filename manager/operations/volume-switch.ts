@@ -71,17 +71,18 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
 /** Reserves the volume names on the node that receives the data, so that no task mounts an incomplete copy. */
 export function reserveVolumes(
   draft: Draft,
-  { id, volumes, from, to }: Pick<ActiveMove, "id" | "volumes" | "from" | "to">,
+  { id, volumes, from, to, movedFrom }: Pick<ActiveMove, "id" | "volumes" | "from" | "to"> & Pick<Volume, "movedFrom">,
   now: Instant,
 ): void {
   const target = requireRow(draft, "node", to);
+  const reservation = { reservedBy: id, ...(movedFrom !== undefined && { movedFrom }) };
   for (const name of volumes) {
     const stack = draft.volume(volumeId(from, name))?.stack;
     const copy = draft.volume(volumeId(to, name)) ?? {
       ...createCopy(draft, target, name, now),
       ...(stack !== undefined && { stack }),
     };
-    draft.put("volume", { ...copy, isStale: true, supersededAt: copy.supersededAt ?? now, reservedBy: id });
+    draft.put("volume", { ...copy, isStale: true, supersededAt: copy.supersededAt ?? now, ...reservation });
   }
 }
 

@@ -6,6 +6,7 @@ import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { formatLostDataHint } from "./hints.ts";
+import { findLostSource } from "./move-checks.ts";
 
 const nodeId = asId<"node">("m1");
 
@@ -134,3 +135,22 @@ test.each([["forget data w1"], ["revive w1", "holds w1", "forget data w1"]])(
     expect(world.state.volume("w2/data")).toMatchObject({ replacedBy: "w1", copiedAt: expect.any(Number) });
   },
 );
+
+test.each([
+  { loss: "abandoned", lines: ["forget data w1", "noderm w1 force"] },
+  { loss: "deleted", lines: ["revive w1", "holds w1"] },
+])("keeps the copy of a failed move after the source was $loss and the service was removed", ({ lines }) => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  for (const line of [...lines, "rm db", "work"]) scenario.run(line);
+  expect([...world.state.services()]).toEqual([]);
+  expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe("w1");
+  release("data", "modified");
+  expect(world.state.volume("w2/data")).toMatchObject({ replacedBy: "w1" });
+  expect(world.state.volume("w2/data")).not.toHaveProperty("movedFrom");
+});
+
+test("does not keep the copy of a removed service's failed move if the source is intact", () => {
+  const { scenario, world } = loseSourceDuringSwitch();
+  for (const line of ["revive w1", "holds w1 data wal", "rm db", "work"]) scenario.run(line);
+  expect(findLostSource(world.state, world.state.volume("w2/data"))).toBeUndefined();
+});

@@ -184,7 +184,8 @@ export function findReservingMove(view: View, { reservedBy }: Volume): Service["
  */
 export function findLostSource(view: View, installed: Volume): string | undefined {
   const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
-  const from = findReservingMove(view, installed)?.from;
+  // Reservations made by earlier versions have no `movedFrom`.
+  const from = installed.movedFrom ?? findReservingMove(view, installed)?.from;
   const source = from === undefined ? undefined : view.volume(volumeId(from, installed.name));
   if (from !== undefined && source === undefined) return getNodeName(view, from);
   const copies = [...view.volumesNamed(installed.name)];

@@ -42,6 +42,8 @@ export interface Volume extends ReportedVolume {
    * the node.
    */
   readonly reservedBy?: string;
+  /** The source node of the move in `reservedBy`. A reservation can outlive the service's record of that move. */
+  readonly movedFrom?: NodeId;
   /** After a volume move, the time when the old copy will be deleted from the source node. */
   readonly expiresAt?: Instant;
   /**
@@ -75,6 +77,7 @@ const abandonmentFields = [
   "isStale",
   "supersededAt",
   "reservedBy",
+  "movedFrom",
   "expiresAt",
   "fingerprint",
   "keptFor",

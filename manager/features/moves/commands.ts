@@ -116,7 +116,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
 }
 
 function beginMove(draft: Draft, service: Service, move: ActiveMove): void {
-  reserveVolumes(draft, move, move.startedAt);
+  reserveVolumes(draft, { ...move, movedFrom: move.from }, move.startedAt);
   setMove(draft, service, move);
 }
 
@@ -284,7 +284,8 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy));
-  else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, ["reservedBy"]));
+  else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy))
+    draft.put("volume", omit(copy, ["reservedBy", "movedFrom"]));
   else draft.put("volume", clearAbandonmentFields(copy));
   return done;
 }
@@ -292,7 +293,7 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
 /** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
 function keepCopy(draft: Draft, copy: Volume): Volume {
   const { reservedBy: moveId, supersededAt = 0 } = copy;
-  const kept = omit(copy, ["reservedBy", "expiresAt", "fingerprint"]);
+  const kept = omit(copy, ["reservedBy", "movedFrom", "expiresAt", "fingerprint"]);
   const replacedBy = findLostSource(draft, copy);
   if (replacedBy === undefined) return kept;
   if (moveId === undefined) return { replacedBy, ...kept };
