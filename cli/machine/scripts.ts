@@ -80,7 +80,7 @@ const probe = `
 while [ $# -gt 0 ]; do
   (
     from=$(ip -o route get "$1" 2>/dev/null | sed -n 's/.* src \\([^ ]*\\).*/\\1/p')
-    if output=$(timeout 4 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then result=open
+    if output=$(timeout 4 bash --norc -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then result=open
     else case $output in *refused*) result=refused ;; *) result=blocked ;; esac; fi
     echo "$1 $2 $result $from"
   ) &
