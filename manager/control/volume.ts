@@ -213,7 +213,16 @@ export function getVolumeWarnings(draft: Draft, service: Service): readonly stri
   const locator = new VolumeLocator(draft, service, getServingService(service).spec.TaskTemplate);
   const location = locator.locate(1, undefined);
   const subject = `service ${service.spec.Name}`;
-  if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} is waiting: ${location.reason}`];
+  if (location.kind === "wait" && location.isBrief !== true) return [`${subject} is waiting: ${location.reason}`];
+  const keptCopies = locator.failedMoveCopies(1);
+  if (keptCopies[0] !== undefined) {
+    const { name, hostname, nodeId } = keptCopies[0];
+    const names = keptCopies.filter((copy) => copy.nodeId === nodeId).map((copy) => copy.name);
+    return [
+      `${subject} will start with an empty volume ${name}, but a failed move may have left its data on ${hostname}: to use that data, stop the service and run "skein volume use ${names.join(" ")} --node ${hostname}"`,
+    ];
+  }
+  if (location.kind === "wait") return [];
   if (location.kind === "anywhere") {
     const [copy] = locator.foreignCopies(1);
     if (copy === undefined) return [];

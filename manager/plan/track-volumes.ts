@@ -30,6 +30,7 @@ import {
   isDetached,
   isUsedByService,
 } from "../volume/copies.ts";
+import { findMoveSource } from "../volume/move-checks.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
 /**
@@ -49,6 +50,7 @@ export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): vo
 }
 
 function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void {
+  if (change.table === "volume") recordLostSource(draft, draft.before("volume", change.id), change.row);
   if (change.table === "task" && change.row !== undefined) updateCopiesForTask(draft, change.row, now);
   else if (change.table === "service" && change.row !== undefined) updateCopiesForService(draft, change.row, now);
   else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
@@ -163,6 +165,22 @@ function dropNeverCreatedCopies(draft: Draft, id: NodeId): void {
     const hasLeft = copy.nodeId !== id && (draft.node(copy.nodeId)?.status.state ?? "down") === "down";
     if (isOnHost && hasLeft && copy.content === "mounted" && !isAnonymousVolumeName(copy.name))
       draft.drop("volume", copy.id);
+  }
+}
+
+/**
+ * Records the loss of a volume's data on the copies that moves have reserved. By the time that their nodes clean up, a
+ * new volume with the same name may look like the intact source.
+ */
+function recordLostSource(draft: Draft, before: Volume | undefined, after: Volume | undefined): void {
+  const hasCurrentData = (copy: Volume | undefined): boolean =>
+    copy?.content === "data" && mayHoldLocalData(copy) && copy.isDeleted !== true;
+  const wasMoved = after?.expiresAt !== undefined;
+  if (before === undefined || !hasCurrentData(before) || hasCurrentData(after) || wasMoved) return;
+  for (const copy of [...draft.volumesNamed(before.name)]) {
+    const from = findMoveSource(draft, copy);
+    if (from === undefined || copy.lostSource !== undefined) continue;
+    draft.put("volume", { ...copy, lostSource: (draft.volume(volumeId(from, copy.name)) ?? before).hostname });
   }
 }
 

@@ -154,3 +154,35 @@ test("does not keep the copy of a removed service's failed move if the source is
   for (const line of ["revive w1", "holds w1 data wal", "rm db", "work"]) scenario.run(line);
   expect(findLostSource(world.state, world.state.volume("w2/data"))).toBeUndefined();
 });
+
+test.each([
+  { steps: ["holds w1", "rm db", "work"] },
+  { steps: ["rm db", "work", "holds w1"] },
+  { steps: ["holds w1", "forget data w1"] },
+  { steps: ["rm db", "work", "forget data w1"] },
+])("keeps the copy of a failed move if the source reports a volume again after $steps", ({ steps }) => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  for (const line of ["revive w1", ...steps, "holds w1 data wal"]) scenario.run(line);
+  expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe("w1");
+  release("data", "modified");
+  expect(world.state.volume("w2/data")).not.toHaveProperty("lostSource");
+});
+
+test("does not keep the copy of a failed move after a later move has succeeded", () => {
+  const { scenario, world } = loseSourceDuringSwitch();
+  const join = ["revive w1", "work", "nodes w3", "store w3", "holds w3"];
+  for (const line of [...join, "move db w3 1", "move db stop", "work", "holds w3 data wal", "move db commit"])
+    scenario.run(line);
+  for (const line of ["work", "holds w1"]) scenario.run(line);
+  expect(world.state.volume("w1/data")).toBeUndefined();
+  expect(findLostSource(world.state, world.state.volume("w2/data"))).toBeUndefined();
+});
+
+test.each([false, true])("warns a new service about the copy of a failed move (cleaned up: %s)", (isCleanedUp) => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  const { spec } = world.state.serviceByName("db");
+  for (const line of ["revive w1", "holds w1", "rm db", "work"]) scenario.run(line);
+  if (isCleanedUp) for (const name of ["data", "wal"]) release(name, "modified");
+  const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
+  expect(warnings.join()).toMatch(/empty volume.*"skein volume use data wal --node w2"/);
+});

@@ -1,4 +1,5 @@
 import { never } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasCapability } from "../../model/compat/capabilities.ts";
@@ -178,17 +179,23 @@ export function findReservingMove(view: View, { reservedBy }: Volume): Service["
   return reservedBy === undefined ? undefined : [...view.services()].find(({ move }) => move?.id === reservedBy)?.move;
 }
 
+/** Returns the source node of the move that has reserved the copy. Earlier versions did not store `movedFrom`. */
+export function findMoveSource(view: View, reserved: Volume): NodeId | undefined {
+  return reserved.movedFrom ?? findReservingMove(view, reserved)?.from;
+}
+
 /**
  * Returns the hostname of a current copy that was deleted, or whose node is down or removed. The copy that a failed move
  * has installed must then stay. The source of that move counts even after a user has abandoned it.
  */
 export function findLostSource(view: View, installed: Volume): string | undefined {
   const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
-  // Reservations made by earlier versions have no `movedFrom`.
-  const from = installed.movedFrom ?? findReservingMove(view, installed)?.from;
+  if (installed.lostSource !== undefined) return installed.lostSource;
+  const from = findMoveSource(view, installed);
   const source = from === undefined ? undefined : view.volume(volumeId(from, installed.name));
-  if (from !== undefined && source === undefined) return getNodeName(view, from);
   const copies = [...view.volumesNamed(installed.name)];
+  const mayHaveMovedAgain = findReservingMove(view, installed) === undefined && copies.some(mayHoldLocalData);
+  if (from !== undefined && source === undefined && !mayHaveMovedAgain) return getNodeName(view, from);
   const lost = copies.filter((copy) => mayHoldLocalData(copy) || copy.nodeId === from).find(isLost);
   // The lost copy may belong to another replica, which must not be offered this data.
   return lost && (source ?? lost).hostname;

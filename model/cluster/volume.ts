@@ -44,6 +44,8 @@ export interface Volume extends ReportedVolume {
   readonly reservedBy?: string;
   /** The source node of the move in `reservedBy`. A reservation can outlive the service's record of that move. */
   readonly movedFrom?: NodeId;
+  /** The hostname of that source, if the data was deleted or abandoned while this copy was reserved. */
+  readonly lostSource?: string;
   /** After a volume move, the time when the old copy will be deleted from the source node. */
   readonly expiresAt?: Instant;
   /**
@@ -73,11 +75,12 @@ export interface Volume extends ReportedVolume {
   readonly replaces?: readonly string[];
 }
 
+export const reservationFields = ["reservedBy", "movedFrom", "lostSource"] as const;
+
 const abandonmentFields = [
   "isStale",
   "supersededAt",
-  "reservedBy",
-  "movedFrom",
+  ...reservationFields,
   "expiresAt",
   "fingerprint",
   "keptFor",

@@ -3,7 +3,13 @@ import { omit } from "../../../base/collections.ts";
 import type { SkeinError } from "../../../base/error.ts";
 import { precondition } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
-import { clearAbandonmentFields, isPermanentOldCopy, type Volume, volumeId } from "../../../model/cluster/volume.ts";
+import {
+  clearAbandonmentFields,
+  isPermanentOldCopy,
+  reservationFields,
+  type Volume,
+  volumeId,
+} from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
@@ -284,8 +290,7 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy));
-  else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy))
-    draft.put("volume", omit(copy, ["reservedBy", "movedFrom"]));
+  else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, reservationFields));
   else draft.put("volume", clearAbandonmentFields(copy));
   return done;
 }
@@ -293,7 +298,7 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
 /** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
 function keepCopy(draft: Draft, copy: Volume): Volume {
   const { reservedBy: moveId, supersededAt = 0 } = copy;
-  const kept = omit(copy, ["reservedBy", "movedFrom", "expiresAt", "fingerprint"]);
+  const kept = omit(copy, [...reservationFields, "expiresAt", "fingerprint"]);
   const replacedBy = findLostSource(draft, copy);
   if (replacedBy === undefined) return kept;
   if (moveId === undefined) return { replacedBy, ...kept };
