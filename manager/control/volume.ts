@@ -17,6 +17,7 @@ import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
+import { findLostSource } from "../volume/move-checks.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { storeInventory } from "./volume-report.ts";
@@ -211,18 +212,23 @@ export function rejectRemovalWithData(
 export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
   const locator = new VolumeLocator(draft, service, getServingService(service).spec.TaskTemplate);
+  return [...getLocationWarnings(draft, service, locator), ...getFailedMoveWarnings(draft, service, locator)];
+}
+
+function getFailedMoveWarnings(draft: Draft, service: Service, locator: VolumeLocator): readonly string[] {
+  const keptCopies = locator
+    .failedMoveCopies(1)
+    .filter((copy) => copy.copiedAt !== undefined || findLostSource(draft, copy) !== undefined);
+  return [...Map.groupBy(keptCopies, ({ hostname }) => hostname)].map(
+    ([hostname, copies]) =>
+      `service ${service.spec.Name} will not use the data that a failed move may have left on ${hostname}: to use that data, stop the service and run "skein volume use ${copies.map(({ name }) => name).join(" ")} --node ${hostname}"`,
+  );
+}
+
+function getLocationWarnings(draft: Draft, service: Service, locator: VolumeLocator): readonly string[] {
   const location = locator.locate(1, undefined);
   const subject = `service ${service.spec.Name}`;
-  if (location.kind === "wait" && location.isBrief !== true) return [`${subject} is waiting: ${location.reason}`];
-  const keptCopies = locator.failedMoveCopies(1);
-  if (keptCopies[0] !== undefined) {
-    const { name, hostname, nodeId } = keptCopies[0];
-    const names = keptCopies.filter((copy) => copy.nodeId === nodeId).map((copy) => copy.name);
-    return [
-      `${subject} will start with an empty volume ${name}, but a failed move may have left its data on ${hostname}: to use that data, stop the service and run "skein volume use ${names.join(" ")} --node ${hostname}"`,
-    ];
-  }
-  if (location.kind === "wait") return [];
+  if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} is waiting: ${location.reason}`];
   if (location.kind === "anywhere") {
     const [copy] = locator.foreignCopies(1);
     if (copy === undefined) return [];

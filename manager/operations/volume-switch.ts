@@ -55,7 +55,7 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
     const copy = recordReplacement(
       draft,
       {
-        ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted", "isUnmounted"])),
+        ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted", "isUnmounted", "directoryId"])),
         ...createCopy(draft, node, name, now),
       },
       replacedCopies.filter((replaced) => replaced.name === name),

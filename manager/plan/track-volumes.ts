@@ -176,7 +176,9 @@ function recordLostSource(draft: Draft, before: Volume | undefined, after: Volum
   const hasCurrentData = (copy: Volume | undefined): boolean =>
     copy?.content === "data" && mayHoldLocalData(copy) && copy.isDeleted !== true;
   const wasMoved = after?.expiresAt !== undefined;
-  if (before === undefined || !hasCurrentData(before) || hasCurrentData(after) || wasMoved) return;
+  if (before === undefined || !hasCurrentData(before) || wasMoved) return;
+  const wasRecreated = before.directoryId !== undefined && before.directoryId !== after?.directoryId;
+  if (hasCurrentData(after) && !wasRecreated) return;
   for (const copy of [...draft.volumesNamed(before.name)]) {
     const from = findMoveSource(draft, copy);
     if (from === undefined || copy.lostSource !== undefined) continue;

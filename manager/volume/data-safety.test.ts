@@ -184,5 +184,30 @@ test.each([false, true])("warns a new service about the copy of a failed move (c
   for (const line of ["revive w1", "holds w1", "rm db", "work"]) scenario.run(line);
   if (isCleanedUp) for (const name of ["data", "wal"]) release(name, "modified");
   const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
-  expect(warnings.join()).toMatch(/empty volume.*"skein volume use data wal --node w2"/);
+  expect(warnings.join()).toMatch(/will not use the data.*"skein volume use data wal --node w2"/);
+});
+
+test.each([
+  { directoryId: "a", lostSource: undefined },
+  { directoryId: "b", lostSource: "w1" },
+])("detects whether the source was recreated between two reports (directory $directoryId)", (next) => {
+  const { scenario, world } = loseSourceDuringSwitch();
+  scenario.run("revive w1");
+  const { storeId } = world.state.volumeReport("w1");
+  for (const directoryId of ["a", next.directoryId]) {
+    const volumes = ["data", "wal"].map((name) => ({ name, content: "data", directoryId }));
+    world.mustRun({ kind: "reportVolumes", nodeId: "w1", inventory: { storeId, volumes } });
+  }
+  expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe(next.lostSource);
+});
+
+test("keeps and offers all volumes of a failed move if the source has lost one of them", () => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  for (const line of ["revive w1", "holds w1 wal"]) scenario.run(line);
+  for (const name of ["data", "wal"]) {
+    expect(findLostSource(world.state, world.state.volume(`w2/${name}`))).toBe("w1");
+    release(name, "modified");
+  }
+  const lost = { names: ["data"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
+  expect(formatLostDataHint(world.state, lost)).toContain("volume use data wal --node w2");
 });

@@ -55,7 +55,7 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const fixes = [
     ...(movedCopy === undefined
       ? []
-      : [`use ${describeMovedCopy(movedCopy)} with "skein volume use ${volumes} --node ${movedCopy.hostname}"`]),
+      : [`use ${describeMovedCopy(movedCopy)} with ${formatUseMovedCopy(view, movedCopy)}`]),
     ...listStandbyFixes(view, lost),
     ...(backupLabel.to in labels ? [`restore a backup with "skein ${restore}${slotFlag}"`] : []),
     ...(oldCopy === undefined
@@ -92,6 +92,15 @@ export function describeDetachedCopy(view: View, copy: Volume): string {
 /** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
 export function isPartlyMoved(view: View, { nodeId, copiedAt }: Volume, names: readonly string[]): boolean {
   return names.some((name) => view.volume(volumeId(nodeId, name))?.copiedAt !== copiedAt);
+}
+
+/** The command names all volumes of the failed move, because a task cannot start if they are on different nodes. */
+function formatUseMovedCopy(view: View, { nodeId, hostname, copiedAt, replacedBy, stack }: Volume): string {
+  const names = [...view.volumes()]
+    .filter((copy) => copy.nodeId === nodeId && copy.copiedAt === copiedAt)
+    .filter((copy) => copy.replacedBy === replacedBy && copy.stack === stack)
+    .map(({ name }) => name);
+  return `"skein volume use ${names.sort().join(" ")} --node ${hostname}"`;
 }
 
 /** Includes the time, because the task may have run on the source again since the move failed. */

@@ -108,15 +108,11 @@ export class VolumeLocator {
     return copies.filter((copy) => mayHoldLocalData(copy) && this.#belongsToOtherService(copy));
   }
 
-  /** Returns the copies that a failed move has left, or may have left, of volumes that have no current data. */
+  /** Returns the copies that a failed move has left, or may have left, on its target. */
   failedMoveCopies(slot: number): readonly Volume[] {
     return getNodeVolumeSources(this.#spec)
-      .map((source) => this.#getCopies(source, slot))
-      .filter((copies) => !copies.some(mayHoldLocalData))
-      .flat()
-      .filter(
-        (copy) => (copy.copiedAt !== undefined || copy.lostSource !== undefined) && !isDetached(this.#view, copy),
-      );
+      .flatMap((source) => this.#getCopies(source, slot))
+      .filter((copy) => (copy.copiedAt !== undefined || copy.movedFrom !== undefined) && !isDetached(this.#view, copy));
   }
 
   /** Returns undefined if the data is not on the node where the slot last ran. */

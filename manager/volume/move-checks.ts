@@ -184,11 +184,23 @@ export function findMoveSource(view: View, reserved: Volume): NodeId | undefined
   return reserved.movedFrom ?? findReservingMove(view, reserved)?.from;
 }
 
+/** Returns all copies of the same reservation. They are kept or deleted together, because a task needs all of them. */
+export function listReservedTogether(view: View, copy: Volume): readonly Volume[] {
+  if (copy.movedFrom === undefined) return [copy];
+  return [...view.volumes()].filter(({ reservedBy }) => reservedBy === copy.reservedBy);
+}
+
 /**
  * Returns the hostname of a current copy that was deleted, or whose node is down or removed. The copy that a failed move
  * has installed must then stay. The source of that move counts even after a user has abandoned it.
  */
 export function findLostSource(view: View, installed: Volume): string | undefined {
+  return listReservedTogether(view, installed)
+    .map((copy) => findLostSourceOfCopy(view, copy))
+    .find((hostname) => hostname !== undefined);
+}
+
+function findLostSourceOfCopy(view: View, installed: Volume): string | undefined {
   const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
   if (installed.lostSource !== undefined) return installed.lostSource;
   const from = findMoveSource(view, installed);

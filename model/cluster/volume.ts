@@ -121,6 +121,8 @@ export interface ReportedVolume {
   readonly mark?: VolumeMark;
   /** True if the volume is on a disk of its own, and that disk is not mounted. */
   readonly isUnmounted?: boolean;
+  /** Changes when the volume is removed and created again, even if that happens between two reports. */
+  readonly directoryId?: string;
 }
 
 /**

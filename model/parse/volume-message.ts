@@ -32,7 +32,14 @@ const mark = objectSchema<Omit<VolumeMark, "isUnverified">>(
 );
 
 const volume = objectSchema<ReportedVolume>(
-  { name, content: choice("data", "mounted", "empty", "remote"), stack: name, mark, isUnmounted: flag },
+  {
+    name,
+    content: choice("data", "mounted", "empty", "remote"),
+    stack: name,
+    mark,
+    isUnmounted: flag,
+    directoryId: name,
+  },
   { defaults: { name: "", content: "data" } },
 );
 

@@ -44,6 +44,7 @@ import {
   findSourceProblem,
   findTargetProblem,
   hasSlotStopped,
+  listReservedTogether,
   mayStopSlot,
 } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
@@ -288,6 +289,10 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
   // volume use`, or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
+  // The move's other copies must stay too, even if only this volume was lost or the source comes back in between.
+  const lostSource = outcome === "modified" ? findLostSource(draft, copy) : undefined;
+  for (const other of listReservedTogether(draft, copy))
+    if (lostSource !== undefined && other.id !== id) draft.put("volume", { ...other, lostSource });
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy));
   else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, reservationFields));

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
@@ -41,7 +41,21 @@ test("distinguishes an unmounted disk and a blank disk from an empty volume", as
     Mountpoint: `${root}/${Name}/_data`,
   }));
   expect(await readReport(volumes)).toEqual([
-    { name: "unmounted", content: "data", isUnmounted: true },
-    { name: "blank", content: "mounted" },
+    { name: "unmounted", content: "data", isUnmounted: true, directoryId: expect.any(String) },
+    { name: "blank", content: "mounted", directoryId: expect.any(String) },
   ]);
+});
+
+test("reports a new directory ID when a volume is recreated, but not when it is written to", async (context) => {
+  const root = mkdtempSync(`${tmpdir()}/skein-volumes-`);
+  context.onTestFinished(() => rmSync(root, { recursive: true }));
+  const Mountpoint = `${root}/data/_data`;
+  const readId = async () => (await readReport([{ Name: "data", Driver: "local", Mountpoint }]))[0].directoryId;
+  mkdirSync(Mountpoint, { recursive: true });
+  const original = await readId();
+  writeFileSync(`${Mountpoint}/file`, "");
+  expect(await readId()).toBe(original);
+  renameSync(`${root}/data`, `${root}/removed`);
+  mkdirSync(Mountpoint, { recursive: true });
+  expect(await readId()).not.toBe(original);
 });

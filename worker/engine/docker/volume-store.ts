@@ -62,7 +62,7 @@ export class DockerVolumeStore implements VolumeStore {
     let listedAt = Number.NEGATIVE_INFINITY;
     let polledVolumes = new Set<ListedVolume>();
     let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
-    const marks = new Map<string, VolumeMark | undefined>();
+    const metadata = new Map<string, VolumeMetadata>();
     this.#watchers.add(changes);
     try {
       while (!signal.aborted) {
@@ -78,9 +78,9 @@ export class DockerVolumeStore implements VolumeStore {
             listedVolumes.filter(({ Name }) => isDue || !volumesWithFiles.has(Name) || changed.volumes.has(Name)),
           );
           if (isDue) listedAt = performance.now();
-          for (const name of isDue ? [...marks.keys()] : changed.volumes) marks.delete(name);
+          for (const name of isDue ? [...metadata.keys()] : changed.volumes) metadata.delete(name);
           for (const volume of listedVolumes)
-            if (!marks.has(volume.Name)) marks.set(volume.Name, await readMark(volume));
+            if (!metadata.has(volume.Name)) metadata.set(volume.Name, await readMetadata(volume));
         }
         const states = await inspectVolumes(polledVolumes);
         if ([...states.values()].includes("empty")) mountedVolumeNames ??= await this.#listMountedVolumes();
@@ -88,11 +88,10 @@ export class DockerVolumeStore implements VolumeStore {
           const state = states.get(volume) ?? "data";
           if (state === "lost") return [];
           const isMounted = mountedVolumeNames?.has(volume.Name) === true;
-          const mark = marks.get(volume.Name);
           return {
             ...convertVolume(volume, state === "empty" && isMounted ? "mounted" : reportedContent[state]),
             ...(state === "unmounted" && { isUnmounted: true }),
-            ...(mark && { mark }),
+            ...metadata.get(volume.Name),
           };
         });
         const isWatchingFiles = polledVolumes.size > 0;
@@ -285,6 +284,14 @@ function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
   return Driver === "local" && basename(Mountpoint) === "_data"
     ? join(dirname(Mountpoint), "skein-mark.json")
     : undefined;
+}
+
+type VolumeMetadata = Pick<ReportedVolume, "mark" | "directoryId">;
+
+async function readMetadata(volume: ListedVolume): Promise<VolumeMetadata> {
+  const [mark, path] = [await readMark(volume), getMarkPath(volume)];
+  const directory = path === undefined ? undefined : await stat(dirname(path)).catch(() => undefined);
+  return { ...(mark && { mark }), ...(directory && { directoryId: `${directory.ino}-${directory.birthtimeMs}` }) };
 }
 
 /** A damaged mark is treated as missing, so that the leader writes the mark again. */

@@ -23,7 +23,12 @@ import { signMark } from "../../../io/volumes/mark-signature.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../../plan/drain-moves.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { getAvailability, isReportAwaited } from "../../../volume/copies.ts";
-import { findLostSource, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
+import {
+  findLostSource,
+  findSourceProblem,
+  findTargetProblem,
+  listReservedTogether,
+} from "../../../volume/move-checks.ts";
 import { findRetryableReturn, getStartState, returnDelaysMs } from "../move-start.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
@@ -149,9 +154,9 @@ class MovePlanner {
     const isLastCopy = findLostSource(view, copy) !== undefined;
     const operation: MoveOperation =
       moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name, isLastCopy };
-    const currentCopies = [...view.volumesNamed(name)].filter(
-      (other) => other.content === "data" && mayHoldLocalData(other),
-    );
+    const currentCopies = listReservedTogether(view, copy)
+      .flatMap((reserved) => [...view.volumesNamed(reserved.name)])
+      .filter((other) => other.content === "data" && mayHoldLocalData(other));
     return this.#addJob(`${id}/${moveId}`, async () => {
       // A move fails as soon as its source is gone, which is before the cluster state shows the loss.
       if (moveId !== undefined && !isLastCopy && !(await this.#stillExist(currentCopies)))
