@@ -8,14 +8,22 @@ import { clearAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from 
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import type { Service } from "../../model/service/service.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
-import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
+import {
+  createUserLookup,
+  findMountingTasks,
+  followsVolumes,
+  getNextTask,
+  getTemplateNode,
+  getVolumeNames,
+  isDetached,
+} from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { findLostSource } from "../volume/move-checks.ts";
 import { done, requireRow } from "./check.ts";
@@ -212,17 +220,38 @@ export function rejectRemovalWithData(
 export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
   const locator = new VolumeLocator(draft, service, getServingService(service).spec.TaskTemplate);
-  return [...getLocationWarnings(draft, service, locator), ...getFailedMoveWarnings(draft, service, locator)];
+  return [...getLocationWarnings(draft, service, locator), ...getFailedMoveWarnings(draft, service)];
 }
 
-function getFailedMoveWarnings(draft: Draft, service: Service, locator: VolumeLocator): readonly string[] {
-  const keptCopies = locator
-    .failedMoveCopies(1)
-    .filter((copy) => copy.copiedAt !== undefined || findLostSource(draft, copy) !== undefined);
-  return [...Map.groupBy(keptCopies, ({ hostname }) => hostname)].map(
-    ([hostname, copies]) =>
-      `service ${service.spec.Name} will not use the data that a failed move may have left on ${hostname}: to use that data, stop the service and run "skein volume use ${copies.map(({ name }) => name).join(" ")} --node ${hostname}"`,
-  );
+function getFailedMoveWarnings(draft: Draft, service: Service): readonly string[] {
+  const keptCopies = draft
+    .find("volume", "superseded", "yes")
+    .filter((copy) => !isDetached(draft, copy))
+    .filter(
+      (copy) =>
+        copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(draft, copy) !== undefined),
+    );
+  const warnings = new Set<string>();
+  const mode = getMode(service.spec.Mode);
+  const slotCount = mode.kind === "replicated" ? Math.max(mode.replicas, 1) : 1;
+  for (const [nodeId, copies] of Map.groupBy(keptCopies, (copy) => copy.nodeId)) {
+    const hostname = getHostname(requireRow(draft, "node", nodeId));
+    for (let slot = 1; slot <= slotCount; slot++) {
+      const names = getVolumeNames(
+        getNextTask(getServingService(service), slot),
+        getTemplateNode(nodeId, draft.node(nodeId)),
+      );
+      const kept = names.filter((name) => copies.some((copy) => copy.name === name));
+      if (kept.length === 0) continue;
+      const missing = names.filter((name) => !kept.includes(name));
+      const limit = missing.length === 0 ? "" : `, which does not include volume ${missing.join(" or ")}`;
+      const fix = `to use that data, stop the service and run "skein volume use ${kept.join(" ")} --node ${hostname}"`;
+      warnings.add(
+        `service ${service.spec.Name} will not use the data that a failed move may have left on ${hostname}${limit}: ${fix}`,
+      );
+    }
+  }
+  return [...warnings];
 }
 
 function getLocationWarnings(draft: Draft, service: Service, locator: VolumeLocator): readonly string[] {

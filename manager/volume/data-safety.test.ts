@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
+import { describeNewerCopies } from "../features/backups/restore-plan.ts";
 import { findRetryableReturn } from "../features/moves/move-start.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
@@ -210,4 +212,35 @@ test("keeps and offers all volumes of a failed move if the source has lost one o
   }
   const lost = { names: ["data"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
   expect(formatLostDataHint(world.state, lost)).toContain("volume use data wal --node w2");
+});
+
+test("names all volumes of a failed move when a restore of one of them would use older data", () => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  for (const line of ["revive w1", "holds w1 wal"]) scenario.run(line);
+  for (const name of ["data", "wal"]) release(name, "modified");
+  const replica = { service: getServingService(world.state.serviceByName("db")), slot: 1 };
+  expect(describeNewerCopies(world.state, replica, { time: -1 }).join()).toContain("volume use data wal --node w2");
+});
+
+test("warns a new service about the copy of a failed move of its second replica", () => {
+  const scenario = new ScenarioRunner();
+  const { world } = scenario;
+  for (const line of ["store m1", "holds m1", "create db replicas=2 volume=data{{.Task.Slot}}:/data", "work"])
+    scenario.run(line);
+  for (const line of ["holds m1 data1 data2", "nodes w1", "store w1", "holds w1", "move db w1 2", "move db stop"])
+    scenario.run(line);
+  const { spec } = world.state.serviceByName("db");
+  for (const line of ["work", "holds w1 data2", "move db fail", "holds m1 data1", "rm db", "work"]) scenario.run(line);
+  const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
+  expect(warnings.join()).toContain("volume use data2 --node w1");
+});
+
+test("tells a new service if a failed move has left only some of its volumes", () => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  const { spec } = world.state.serviceByName("db");
+  for (const line of ["revive w1", "holds w1", "rm db", "work"]) scenario.run(line);
+  release("data", "modified");
+  release("wal", "absent");
+  const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
+  expect(warnings.join()).toContain("left on w2, which does not include volume wal");
 });

@@ -95,7 +95,7 @@ export function isPartlyMoved(view: View, { nodeId, copiedAt }: Volume, names: r
 }
 
 /** The command names all volumes of the failed move, because a task cannot start if they are on different nodes. */
-function formatUseMovedCopy(view: View, { nodeId, hostname, copiedAt, replacedBy, stack }: Volume): string {
+export function formatUseMovedCopy(view: View, { nodeId, hostname, copiedAt, replacedBy, stack }: Volume): string {
   const names = [...view.volumes()]
     .filter((copy) => copy.nodeId === nodeId && copy.copiedAt === copiedAt)
     .filter((copy) => copy.replacedBy === replacedBy && copy.stack === stack)

@@ -108,13 +108,6 @@ export class VolumeLocator {
     return copies.filter((copy) => mayHoldLocalData(copy) && this.#belongsToOtherService(copy));
   }
 
-  /** Returns the copies that a failed move has left, or may have left, on its target. */
-  failedMoveCopies(slot: number): readonly Volume[] {
-    return getNodeVolumeSources(this.#spec)
-      .flatMap((source) => this.#getCopies(source, slot))
-      .filter((copy) => (copy.copiedAt !== undefined || copy.movedFrom !== undefined) && !isDetached(this.#view, copy));
-  }
-
   /** Returns undefined if the data is not on the node where the slot last ran. */
   #locateOnLastNode(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId): VolumeLocation | undefined {
     const isOnLastNode = (copy: Volume): boolean =>

@@ -28,7 +28,13 @@ import {
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
 import { isAwaitingFirstReplicas, listSlots } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, isPartlyMoved } from "../../volume/hints.ts";
+import {
+  describeMovedCopy,
+  explainOutdatedCopies,
+  formatSlotFlag,
+  formatUseMovedCopy,
+  isPartlyMoved,
+} from "../../volume/hints.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -333,7 +339,11 @@ function describeNewerOldCopies(view: View, replica: Replica, time: number): rea
       first?.copiedAt === undefined
         ? `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${new Date(first?.supersededAt ?? 0).toISOString()}, after the backup was made`
         : `${describeMovedCopy(first)} is newer than the backup`;
-    return `${cause}: to use that copy instead, run "skein volume use ${names.join(" ")} --node ${hostname}"`;
+    const command =
+      first?.copiedAt === undefined
+        ? `"skein volume use ${names.join(" ")} --node ${hostname}"`
+        : formatUseMovedCopy(view, first);
+    return `${cause}: to use that copy instead, run ${command}`;
   });
 }
 

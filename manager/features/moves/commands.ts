@@ -294,17 +294,16 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   for (const other of listReservedTogether(draft, copy))
     if (lostSource !== undefined && other.id !== id) draft.put("volume", { ...other, lostSource });
   if (outcome === "absent") draft.drop("volume", id);
-  else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy));
+  else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy, lostSource));
   else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, reservationFields));
   else draft.put("volume", clearAbandonmentFields(copy));
   return done;
 }
 
 /** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
-function keepCopy(draft: Draft, copy: Volume): Volume {
+function keepCopy(draft: Draft, copy: Volume, replacedBy: string | undefined): Volume {
   const { reservedBy: moveId, supersededAt = 0 } = copy;
   const kept = omit(copy, [...reservationFields, "expiresAt", "fingerprint"]);
-  const replacedBy = findLostSource(draft, copy);
   if (replacedBy === undefined) return kept;
   if (moveId === undefined) return { replacedBy, ...kept };
   return { ...kept, replacedBy, copiedAt: findReservingMove(draft, copy)?.stoppedAt ?? supersededAt };
