@@ -125,6 +125,9 @@ export interface ReportedVolume {
   readonly directoryId?: string;
 }
 
+export type VolumeMetadata = Pick<ReportedVolume, "mark" | "directoryId">;
+export type VolumeIdentity = Pick<ReportedVolume, "name" | "directoryId">;
+
 /**
  * `mounted`: the volume has no files yet, but a running container may write to it at any time. `remote`: the data is
  * stored by a plugin or a file server.

@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { DirectoryInfo, DirectoryQuery, FilesQuery, FilesReply } from "../backup/directory.ts";
 import type { JobPoll, JobReport, Snapshot, SnapshotQuery, StateChunk } from "../backup/job.ts";
-import type { UsageRequest, VolumeUsage } from "../cluster/volume.ts";
+import type { UsageRequest, VolumeIdentity, VolumeUsage } from "../cluster/volume.ts";
 import type {
   AccessLogEntry,
   AccessLogRequest,
@@ -96,8 +96,8 @@ export const moveProgressQuery = new NodeQuery<string, MoveProgress>("volume-mov
 export const missingPathsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-paths", parseStrings);
 /** Takes the result of `listExclusivePorts`, and returns the ports on which a process of the node listens. */
 export const usedPortsQuery = new NodeQuery<readonly string[], readonly string[]>("volume-move-ports", parseStrings);
-/** Takes a list of volume names, and returns the volumes that do not exist on the node. */
-export const missingVolumesQuery = new NodeQuery<readonly string[], readonly string[]>(
+/** Returns the names of the given volumes that do not exist on the node, or have been recreated. */
+export const missingVolumesQuery = new NodeQuery<readonly VolumeIdentity[], readonly string[]>(
   "volume-move-missing",
   parseStrings,
 );

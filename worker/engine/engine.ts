@@ -1,6 +1,6 @@
 import type { Readable } from "node:stream";
 import type { Labels } from "../../model/cluster/meta.ts";
-import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
+import type { ReportedVolume, VolumeMetadata, VolumeUsage } from "../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
 import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
@@ -265,7 +265,7 @@ export interface VolumeStore {
   /** Makes `watch` inspect the volume again, after a change for which the engine sends no event. */
   recheck?(name: string): void;
   /** Returns undefined if the volume does not exist. */
-  find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined>;
+  find(name: string): Promise<VolumeMetadata | undefined>;
   /** Stores the mark durably. The mark is deleted with the volume, and is not visible to containers. */
   writeMark(name: string, mark: VolumeMark): Promise<void>;
 }

@@ -9,6 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vite
 import { EngineError } from "../../../base/docker/error.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { missingVolumesQuery } from "../../../model/parse/node-queries.ts";
 import { MoveSource } from "../../../worker/features/moves/source.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
 import { until } from "../harness/cluster.ts";
@@ -157,7 +158,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     await world.createService(name);
     const { engine } = world.node("w1");
     const { verify } = MoveSource.prototype;
-    const volume = vi.spyOn(engine, "volume");
+    const query = vi.spyOn(missingVolumesQuery, "send");
     const discard = vi.spyOn(MoveTarget.prototype, "discard");
     const report = vi.spyOn(engine.volumeStore, "set");
     vi.spyOn(MoveSource.prototype, "verify").mockImplementation(async function (this: MoveSource, ...values) {
@@ -166,10 +167,13 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
       vi.spyOn(engine.volumeStore, "find").mockResolvedValue(undefined);
       for (const { id } of (await engine.volume(data))?.users ?? []) await engine.remove(id);
       await engine.removeVolume(data);
-      return await verify.apply(this, values).finally(() => volume.mockClear());
+      return await verify.apply(this, values);
     });
     expect(await world.move(name, "w2")).toMatchObject({ State: "failed" });
-    await until("the cleanup to begin", async () => volume.mock.calls.length + discard.mock.calls.length > 0);
+    await until(
+      "a second check or the cleanup",
+      async () => query.mock.calls.length > 1 || discard.mock.calls.length > 0,
+    );
     report.mockRestore();
     engine.volumeStore.set(data, undefined);
     await until("the end of the cleanup", async () => (await world.copies(data))["w2"]?.Reserved !== true);
@@ -236,6 +240,28 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(State).toBe("completed");
     expect(fs.readdirSync(world.path("w2", "again_data"))).toEqual(["restored"]);
     expect(fs.readdirSync(world.path("w2", kept))).toEqual(["base"]);
+  });
+
+  test("keeps the new copy if the move fails before the source has reported that its volume was recreated", async () => {
+    await world.createService("reset");
+    const { engine } = world.node("w1");
+    const { volumeStore } = engine;
+    const discard = vi.spyOn(MoveTarget.prototype, "discard");
+    const query = vi.spyOn(missingVolumesQuery, "send");
+    vi.spyOn(MoveSource.prototype, "verify").mockImplementation(async () => {
+      world.node("w2").engine.volumeStore.set("reset_data", "data");
+      vi.spyOn(volumeStore, "find").mockResolvedValue({ directoryId: "recreated" });
+      throw new Error("the files have changed");
+    });
+    expect(await world.move("reset", "w2")).toMatchObject({ State: "failed" });
+    await until(
+      "a second check or the cleanup",
+      async () => query.mock.calls.length > 1 || discard.mock.calls.length > 0,
+    );
+    volumeStore.set("reset_data", undefined);
+    volumeStore.set("reset_data", "data");
+    await until("the end of the cleanup", async () => (await world.copies("reset_data"))["w2"]?.Reserved !== true);
+    expect(fs.existsSync(world.path("w2", "reset_data", "base"))).toBe(true);
   });
 
   test("fails before stopping the task if the target node cannot pull the image, lacks disk space or already has data in the volume", async () => {

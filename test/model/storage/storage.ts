@@ -8,7 +8,7 @@ import { findMountingTasks, getTemplateNode, getVolumeNames } from "../../../man
 import type { BackupJobItem, JobPoll, JobReport, SnapshotQuery } from "../../../model/backup/job.ts";
 import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { type ReportedVolume, volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import { type ReportedVolume, type VolumeIdentity, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import {
@@ -305,7 +305,9 @@ export class Storage {
       case missingPathsQuery.topic:
         return [];
       case missingVolumesQuery.topic:
-        return (body as readonly string[]).filter((name) => !this.#getDisk(nodeId).volumes.has(name));
+        return (body as readonly VolumeIdentity[])
+          .map(({ name }) => name)
+          .filter((name) => !this.#getDisk(nodeId).volumes.has(name));
       case outsideDataQuery.topic:
         return { hasContainer: true };
       case volumeMarkQuery.topic: {

@@ -59,3 +59,11 @@ test("reports a new directory ID when a volume is recreated, but not when it is 
   mkdirSync(Mountpoint, { recursive: true });
   expect(await readId()).not.toBe(original);
 });
+
+test("finds a volume with the directory ID that it reports", async () => {
+  const volume = { Name: "data", Driver: "local", Mountpoint: `${import.meta.dirname}/_data` };
+  const [{ directoryId }] = await readReport([volume]);
+  const store = new DockerVolumeStore({ call: async () => volume }, async () => "store");
+  expect(directoryId).toBeDefined();
+  expect(await store.find("data")).toEqual({ directoryId });
+});

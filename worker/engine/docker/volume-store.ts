@@ -4,7 +4,12 @@ import { basename, dirname, join } from "node:path";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
-import { isAnonymousVolumeName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
+import {
+  isAnonymousVolumeName,
+  type ReportedVolume,
+  type VolumeContent,
+  type VolumeMetadata,
+} from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
@@ -105,10 +110,9 @@ export class DockerVolumeStore implements VolumeStore {
     }
   }
 
-  async find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined> {
+  async find(name: string): Promise<VolumeMetadata | undefined> {
     try {
-      const mark = await readMark(await this.#inspect(name));
-      return { ...(mark && { mark }) };
+      return await readMetadata(await this.#inspect(name));
     } catch (error) {
       if (isEngineError(error, "absent")) return undefined;
       throw error;
@@ -285,8 +289,6 @@ function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
     ? join(dirname(Mountpoint), "skein-mark.json")
     : undefined;
 }
-
-type VolumeMetadata = Pick<ReportedVolume, "mark" | "directoryId">;
 
 async function readMetadata(volume: ListedVolume): Promise<VolumeMetadata> {
   const [mark, path] = [await readMark(volume), getMarkPath(volume)];

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { abortable } from "../../../base/io/abortable.ts";
-import type { ReportedVolume, VolumeContent } from "../../../model/cluster/volume.ts";
+import type { ReportedVolume, VolumeContent, VolumeMetadata } from "../../../model/cluster/volume.ts";
 import type { VolumeMark } from "../../../model/volume/mark.ts";
 import type { VolumeStore } from "../engine.ts";
 
@@ -9,10 +9,12 @@ export class MemoryVolumeStore implements VolumeStore {
   readonly #id = randomUUID();
   readonly #contents = new Map<string, VolumeContent>();
   readonly #marks = new Map<string, VolumeMark>();
+  readonly #directoryIds = new Map<string, string>();
   #changed = Promise.withResolvers<void>();
 
   /** Creates or updates a volume, or removes it if `content` is undefined. */
   set(name: string, content: VolumeContent | undefined): void {
+    if (!this.has(name)) this.#directoryIds.set(name, randomUUID());
     if (content === undefined) this.#contents.delete(name);
     else this.#contents.set(name, content);
     if (content === undefined) this.#marks.delete(name);
@@ -31,17 +33,18 @@ export class MemoryVolumeStore implements VolumeStore {
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
     for (;;) {
       const { promise } = this.#changed;
-      yield [...this.#contents].map(([name, content]) => {
-        const mark = this.#marks.get(name);
-        return { name, content, ...(mark && { mark }) };
-      });
+      yield [...this.#contents].map(([name, content]) => ({ name, content, ...this.#getMetadata(name) }));
       await abortable(promise, signal);
     }
   }
 
-  async find(name: string): Promise<Pick<ReportedVolume, "mark"> | undefined> {
-    const mark = this.#marks.get(name);
-    return this.#contents.has(name) ? { ...(mark && { mark }) } : undefined;
+  async find(name: string): Promise<VolumeMetadata | undefined> {
+    return this.has(name) ? this.#getMetadata(name) : undefined;
+  }
+
+  #getMetadata(name: string): VolumeMetadata {
+    const [mark, directoryId] = [this.#marks.get(name), this.#directoryIds.get(name)];
+    return { ...(mark && { mark }), ...(directoryId && { directoryId }) };
   }
 
   async writeMark(name: string, mark: VolumeMark): Promise<void> {

@@ -1,4 +1,5 @@
 import { stat } from "node:fs/promises";
+import type { VolumeIdentity } from "../../../model/cluster/volume.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import {
   fingerprintsQuery,
@@ -22,7 +23,7 @@ export function createMoveQueries(engine: Engine): Topics {
   return {
     ...missingPathsQuery.handle(findMissingPaths),
     ...usedPortsQuery.handle(findUsedPorts),
-    ...missingVolumesQuery.handle((names) => findMissingVolumes(engine, names)),
+    ...missingVolumesQuery.handle((volumes) => findMissingVolumes(engine, volumes)),
     ...outsideDataQuery.handle((query) => reportOutsideData(engine, query)),
     ...fingerprintsQuery.handle((query) => computeFingerprints(engine, query)),
   };
@@ -34,9 +35,13 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
   return paths.filter((_, index) => results[index]);
 }
 
-async function findMissingVolumes(engine: Engine, names: readonly string[]): Promise<readonly string[]> {
-  const volumes = await Promise.all(names.map((name) => engine.volume(name)));
-  return names.filter((_, index) => volumes[index] === undefined);
+async function findMissingVolumes(engine: Engine, volumes: readonly VolumeIdentity[]): Promise<readonly string[]> {
+  const missing: string[] = [];
+  for (const { name, directoryId } of volumes) {
+    const found = await engine.volumeStore.find(name);
+    if (found === undefined || (directoryId !== undefined && found.directoryId !== directoryId)) missing.push(name);
+  }
+  return missing;
 }
 
 async function reportOutsideData(engine: Engine, { serviceId, names }: VolumesQuery): Promise<OutsideDataReport> {

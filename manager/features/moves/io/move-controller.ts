@@ -175,9 +175,10 @@ class MovePlanner {
 
   /** Asks the nodes of the copies. Throws if a node does not respond. */
   async #stillExist(copies: readonly Volume[]): Promise<boolean> {
-    for (const { nodeId, name } of copies) {
+    for (const { nodeId, name, directoryId } of copies) {
+      const request = [{ name, ...(directoryId !== undefined && { directoryId }) }];
       const missing = await withDeadline(this.#port, nodeId, { ms: retryMs, signal: this.#port.signal }, (signal) =>
-        runQuery(this.#port, nodeId, { query: missingVolumesQuery, request: [name] }, signal),
+        runQuery(this.#port, nodeId, { query: missingVolumesQuery, request }, signal),
       );
       if (missing?.includes(name) === true) return false;
     }
