@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../../deploy/tools/command.ts";
+import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { eventually } from "../harness/cluster.ts";
 import { DatabaseLab } from "./harness.ts";
 import { databaseImage } from "./image.ts";
@@ -126,6 +127,15 @@ test("makes good backups again once the causes of the alerts are fixed", async (
     "exec -i $(docker ps -q -f name=^path_ -f health=healthy) psql -q -v ON_ERROR_STOP=1 < path.sql",
   );
   await Promise.all(["unmounted", "damaged", "path", "full"].map((stack) => skein(`backup run ${stack}_db`)));
+  // A mistake may also have interrupted a prune. Its warning stays until the prune that follows the new backup succeeds.
+  await eventually(
+    "the end of the automatic prunes",
+    async () => {
+      const runs = await tryGetJson(lab.host("m1").skeinSocket, "/skein/v1/backups/runs");
+      return runs?.every(({ EndedAt }) => EndedAt !== undefined);
+    },
+    180_000,
+  );
   expect(await skein("backup ls --format '{{.Problems}}'")).toBe("");
 });
 

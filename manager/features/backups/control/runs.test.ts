@@ -195,10 +195,13 @@ describe("a service whose first replica was removed by scaling down", () => {
     expect(simulation.settle().getRun(id).state).toBe("complete");
   });
 
-  test("reports a failure to prune old backups", () => {
+  test("reports a failure to prune old backups, until the prune after a later backup succeeds", () => {
     const simulation = withSecondSlot();
     for (const node of simulation.nodes.values()) node.failing = "forget";
     expect(listProblems(simulation.wait(2 * dayMs))).toEqual(["Old backups of db could not be removed"]);
+    for (const node of simulation.nodes.values()) node.failing = undefined;
+    simulation.backUp();
+    expect(listProblems(simulation.settle())).toEqual([]);
   });
 });
 
