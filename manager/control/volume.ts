@@ -8,24 +8,17 @@ import { clearAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from 
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
-import {
-  createUserLookup,
-  findMountingTasks,
-  followsVolumes,
-  getNextTask,
-  getTemplateNode,
-  getVolumeNames,
-  isDetached,
-} from "../volume/copies.ts";
+import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { findLostSource } from "../volume/move-checks.ts";
+import { getSlotVolumes, listSlots } from "../volume/slot-data.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { storeInventory } from "./volume-report.ts";
@@ -232,15 +225,10 @@ function getFailedMoveWarnings(draft: Draft, service: Service): readonly string[
         copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(draft, copy) !== undefined),
     );
   const warnings = new Set<string>();
-  const mode = getMode(service.spec.Mode);
-  const slotCount = mode.kind === "replicated" ? Math.max(mode.replicas, 1) : 1;
   for (const [nodeId, copies] of Map.groupBy(keptCopies, (copy) => copy.nodeId)) {
     const hostname = getHostname(requireRow(draft, "node", nodeId));
-    for (let slot = 1; slot <= slotCount; slot++) {
-      const names = getVolumeNames(
-        getNextTask(getServingService(service), slot),
-        getTemplateNode(nodeId, draft.node(nodeId)),
-      );
+    for (const slot of listSlots(draft, service)) {
+      const names = getSlotVolumes(draft, service, slot, nodeId);
       const kept = names.filter((name) => copies.some((copy) => copy.name === name));
       if (kept.length === 0) continue;
       const missing = names.filter((name) => !kept.includes(name));
