@@ -16,9 +16,8 @@ import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "..
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
+import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
-import { findLostSource } from "../volume/move-checks.ts";
-import { getSlotVolumes, listSlots } from "../volume/slot-data.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { storeInventory } from "./volume-report.ts";
@@ -213,33 +212,10 @@ export function rejectRemovalWithData(
 export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
   const locator = new VolumeLocator(draft, service, getServingService(service).spec.TaskTemplate);
-  return [...getLocationWarnings(draft, service, locator), ...getFailedMoveWarnings(draft, service)];
-}
-
-function getFailedMoveWarnings(draft: Draft, service: Service): readonly string[] {
-  const keptCopies = draft
-    .find("volume", "superseded", "yes")
-    .filter((copy) => !isDetached(draft, copy))
-    .filter(
-      (copy) =>
-        copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(draft, copy) !== undefined),
-    );
-  const warnings = new Set<string>();
-  for (const [nodeId, copies] of Map.groupBy(keptCopies, (copy) => copy.nodeId)) {
-    const hostname = getHostname(requireRow(draft, "node", nodeId));
-    for (const slot of listSlots(draft, service)) {
-      const names = getSlotVolumes(draft, service, slot, nodeId);
-      const kept = names.filter((name) => copies.some((copy) => copy.name === name));
-      if (kept.length === 0) continue;
-      const missing = names.filter((name) => !kept.includes(name));
-      const limit = missing.length === 0 ? "" : `, which does not include volume ${missing.join(" or ")}`;
-      const fix = `to use that data, stop the service and run "skein volume use ${kept.join(" ")} --node ${hostname}"`;
-      warnings.add(
-        `service ${service.spec.Name} will not use the data that a failed move may have left on ${hostname}${limit}: ${fix}`,
-      );
-    }
-  }
-  return [...warnings];
+  const failedMoveWarnings = listFailedMoveCopies(draft, service).map(
+    (copy) => `service ${service.spec.Name} will not use ${describeFailedMoveCopy(service, copy)}`,
+  );
+  return [...getLocationWarnings(draft, service, locator), ...new Set(failedMoveWarnings)];
 }
 
 function getLocationWarnings(draft: Draft, service: Service, locator: VolumeLocator): readonly string[] {

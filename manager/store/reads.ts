@@ -113,6 +113,9 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   volumes(): Iterable<Volume> {
     return this.all("volume");
   }
+  supersededVolumes(): Iterable<Volume> {
+    return this.find("volume", "superseded", "yes");
+  }
   volumesNamed(name: string): Iterable<Volume> {
     return this.find("volume", "name", name);
   }

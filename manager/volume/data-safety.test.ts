@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
+import { findProblems } from "../api/overview/problem.ts";
 import { describeNewerCopies } from "../features/backups/restore-plan.ts";
 import { findRetryableReturn } from "../features/moves/move-start.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
@@ -93,12 +94,23 @@ function loseSourceDuringSwitch() {
   const join = (name) => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
   for (const line of ["availability m1 pause", ...join("w1"), "create db volume=data:/data volume+=wal:/wal", "work"])
     scenario.run(line);
-  for (const line of ["holds w1 data wal", ...join("w2"), "move db w2 1", "move db stop", "work"]) scenario.run(line);
+  for (const line of ["holds w1 data wal", ...join("w2"), "wait 1", "move db w2 1", "move db stop", "work"])
+    scenario.run(line);
   for (const line of ["holds w2 data wal", "move db fail", "kill w1"]) scenario.run(line);
   const { id: moveId } = world.state.serviceByName("db").move;
   const release = (name, outcome) => world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
   const lost = { names: ["data", "wal"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
   return { scenario, world, release, getHint: () => formatLostDataHint(world.state, lost) };
+}
+
+function reportSourceDirectory(world, directoryId) {
+  const { storeId } = world.state.volumeReport("w1");
+  const volumes = ["data", "wal"].map((name) => ({ name, content: "data", directoryId }));
+  world.mustRun({ kind: "reportVolumes", nodeId: "w1", inventory: { storeId, volumes } });
+}
+
+function listMoveWarnings(world) {
+  return findProblems(world.state, world.now).filter(({ id }) => id.startsWith("move-copy/"));
 }
 
 test.each([
@@ -195,11 +207,7 @@ test.each([
 ])("detects whether the source was recreated between two reports (directory $directoryId)", (next) => {
   const { scenario, world } = loseSourceDuringSwitch();
   scenario.run("revive w1");
-  const { storeId } = world.state.volumeReport("w1");
-  for (const directoryId of ["a", next.directoryId]) {
-    const volumes = ["data", "wal"].map((name) => ({ name, content: "data", directoryId }));
-    world.mustRun({ kind: "reportVolumes", nodeId: "w1", inventory: { storeId, volumes } });
-  }
+  for (const directoryId of ["a", next.directoryId]) reportSourceDirectory(world, directoryId);
   expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe(next.lostSource);
 });
 
@@ -243,4 +251,29 @@ test("tells a new service if a failed move has left only some of its volumes", (
   release("wal", "absent");
   const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
   expect(warnings.join()).toContain("left on w2, which does not include volume wal");
+});
+
+test.each([
+  { decision: "removed", lines: ["holds w2"] },
+  { decision: "selected", lines: ["kill w1", "use data w2", "use wal w2", "work"] },
+])("warns about a task that runs without the copy of a failed move until it is $decision", ({ lines }) => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  for (const name of ["data", "wal"]) release(name, "modified");
+  expect(listMoveWarnings(world)).toEqual([]);
+  for (const line of ["revive w1", "holds w1 data wal", "create other volume=other:/data", "work"]) scenario.run(line);
+  const advice = /copy from \d{4}-.*stop db.*volume use data wal --node w2.*start db.*volume rm data wal" on w2/;
+  expect(listMoveWarnings(world)).toMatchObject([{ about: { name: "db" }, cause: expect.stringMatching(advice) }]);
+  for (const line of lines) scenario.run(line);
+  expect(listMoveWarnings(world)).toEqual([]);
+});
+
+test.each([
+  { directoryId: "a", count: 0 },
+  { directoryId: "b", count: 1 },
+])("warns before the cleanup of a failed move only if the source was recreated (directory $directoryId)", (next) => {
+  const { scenario, world } = loseSourceDuringSwitch();
+  for (const line of ["kill w2", "revive w1"]) scenario.run(line);
+  for (const directoryId of ["a", next.directoryId]) reportSourceDirectory(world, directoryId);
+  scenario.run("work");
+  expect(listMoveWarnings(world)).toHaveLength(next.count);
 });

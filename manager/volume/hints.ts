@@ -200,6 +200,6 @@ export function explainUnconfirmedCopies(copies: readonly Volume[], hostname: st
   return `${subject}; when its files are complete, run "${formatUseCommand(copies, hostname)}"`;
 }
 
-function formatUseCommand(copies: readonly Volume[], hostname: string): string {
+export function formatUseCommand(copies: readonly Volume[], hostname: string): string {
   return `skein volume use ${[...new Set(copies.map(({ name }) => name))].join(" ")} --node ${hostname}`;
 }

@@ -77,6 +77,8 @@ export interface View {
   volume(id: string): Volume | undefined;
   volumes(): Iterable<Volume>;
   volumesNamed(name: string): Iterable<Volume>;
+  /** Returns the copies that were replaced, or that a move or failover has reserved. */
+  supersededVolumes(): Iterable<Volume>;
   volumeReport(id: NodeId): VolumeReport | undefined;
   /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;

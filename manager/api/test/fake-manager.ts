@@ -108,6 +108,7 @@ export class FakeManager implements ManagerBackend {
       volume: (id) => this.tables.volume.get(id),
       volumes: () => this.tables.volume.values(),
       volumesNamed: (name) => [...this.tables.volume.values()].filter((row) => row.name === name),
+      supersededVolumes: () => [...this.tables.volume.values()].filter((row) => row.supersededAt !== undefined),
       volumeReport: (id) => this.tables.volumeReport.get(id),
       servicesMounting: () => [],
       image: (digest) => this.tables.image.get(digest),

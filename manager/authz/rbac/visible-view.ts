@@ -125,6 +125,7 @@ export class VisibleView implements View {
   volume: View["volume"] = (id) => this.#volumes(toArray(this.#all.volume(id)))[0];
   volumes: View["volumes"] = () => this.#volumes(this.#all.volumes());
   volumesNamed: View["volumesNamed"] = (name) => this.#volumes(this.#all.volumesNamed(name));
+  supersededVolumes: View["supersededVolumes"] = () => this.#volumes(this.#all.supersededVolumes());
   volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
   servicesMounting: View["servicesMounting"] = (source) =>
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));

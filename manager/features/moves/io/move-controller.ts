@@ -99,8 +99,7 @@ class MovePlanner {
     const movableServices = view.find("service", "trait", "movable");
     if (movableServices.length > 0 && [...view.nodes()].some(({ spec }) => spec.Availability === "drain"))
       for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, movingServices, now));
-    for (const copy of view.find("volume", "superseded", "yes"))
-      runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
+    for (const copy of view.supersededVolumes()) runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
     for (const copy of view.find("volume", "unmarked", "yes")) runGuarded(copy.id, () => this.#mark(copy, now));
     return { jobs: [...this.#jobs.values()], wakeAt: getMinimum(wakeTimes) };
   }

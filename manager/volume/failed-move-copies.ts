@@ -1,0 +1,42 @@
+import type { View } from "../../model/cluster/view.ts";
+import type { Volume } from "../../model/cluster/volume.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isDetached } from "./copies.ts";
+import { describeMovedCopy, formatUseCommand } from "./hints.ts";
+import { findLostSource } from "./move-checks.ts";
+import { getSlotVolumes, listSlots } from "./slot-data.ts";
+
+/** The volumes of one slot that the target of a failed move has kept, because the source may have lost them. */
+interface FailedMoveCopy {
+  readonly slot: number;
+  readonly kept: readonly [Volume, ...Volume[]];
+  /** The names of the slot's other volumes. */
+  readonly missing: readonly string[];
+}
+
+/** If the replicas use the same volume names, a copy is listed once for each slot. */
+export function listFailedMoveCopies(view: View, service: Service): readonly FailedMoveCopy[] {
+  const isKept = (copy: Volume): boolean =>
+    copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(view, copy) !== undefined);
+  const keptCopies = [...view.supersededVolumes()].filter((copy) => isKept(copy) && !isDetached(view, copy));
+  return [...Map.groupBy(keptCopies, ({ nodeId }) => nodeId)].flatMap(([nodeId, copies]) =>
+    listSlots(view, service).flatMap((slot): FailedMoveCopy[] => {
+      const names = getSlotVolumes(view, service, slot, nodeId);
+      const [first, ...more] = names.flatMap((name) => copies.filter((copy) => copy.name === name));
+      const missing = names.filter((name) => !copies.some((copy) => copy.name === name));
+      return first === undefined ? [] : [{ slot, kept: [first, ...more], missing }];
+    }),
+  );
+}
+
+/** The advice is conditional, because the source may be intact and have newer data. */
+export function describeFailedMoveCopy({ spec }: Service, { kept, missing }: FailedMoveCopy): string {
+  const [first] = kept;
+  const data =
+    first.copiedAt === undefined || missing.length > 0
+      ? `the data that a failed move may have left on ${first.hostname}`
+      : `the data in ${describeMovedCopy(first)}`;
+  const limit = missing.length === 0 ? "" : `, which does not include volume ${missing.join(" or ")}`;
+  const steps = `"skein service stop ${spec.Name}", "${formatUseCommand(kept, first.hostname)}" and "skein service start ${spec.Name}"`;
+  return `${data}${limit}; if the service is missing data, switch to that copy, which has no later writes, with ${steps}`;
+}
