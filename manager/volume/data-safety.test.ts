@@ -94,8 +94,7 @@ function loseSourceDuringSwitch() {
   const join = (name) => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
   for (const line of ["availability m1 pause", ...join("w1"), "create db volume=data:/data volume+=wal:/wal", "work"])
     scenario.run(line);
-  for (const line of ["holds w1 data wal", ...join("w2"), "wait 1", "move db w2 1", "move db stop", "work"])
-    scenario.run(line);
+  for (const line of ["holds w1 data wal", ...join("w2"), "move db w2 1", "move db stop", "work"]) scenario.run(line);
   for (const line of ["holds w2 data wal", "move db fail", "kill w1"]) scenario.run(line);
   const { id: moveId } = world.state.serviceByName("db").move;
   const release = (name, outcome) => world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
@@ -230,7 +229,7 @@ test("names all volumes of a failed move when a restore of one of them would use
   expect(describeNewerCopies(world.state, replica, { time: -1 }).join()).toContain("volume use data wal --node w2");
 });
 
-test("warns a new service about the copy of a failed move of its second replica", () => {
+test("warns a stopped or new service about the copy of a failed move of its second replica", () => {
   const scenario = new ScenarioRunner();
   const { world } = scenario;
   for (const line of ["store m1", "holds m1", "create db replicas=2 volume=data{{.Task.Slot}}:/data", "work"])
@@ -238,7 +237,10 @@ test("warns a new service about the copy of a failed move of its second replica"
   for (const line of ["holds m1 data1 data2", "nodes w1", "store w1", "holds w1", "move db w1 2", "move db stop"])
     scenario.run(line);
   const { spec } = world.state.serviceByName("db");
-  for (const line of ["work", "holds w1 data2", "move db fail", "holds m1 data1", "rm db", "work"]) scenario.run(line);
+  for (const line of ["work", "holds w1 data2", "move db fail", "holds m1 data1", "stop db", "work"])
+    scenario.run(line);
+  expect(listMoveWarnings(world)).toHaveLength(1);
+  for (const line of ["rm db", "work"]) scenario.run(line);
   const [{ warnings }] = world.mustRun({ kind: "createService", spec }).results;
   expect(warnings.join()).toContain("volume use data2 --node w1");
 });
@@ -255,13 +257,15 @@ test("tells a new service if a failed move has left only some of its volumes", (
 
 test.each([
   { decision: "removed", lines: ["holds w2"] },
-  { decision: "selected", lines: ["kill w1", "use data w2", "use wal w2", "work"] },
-])("warns about a task that runs without the copy of a failed move until it is $decision", ({ lines }) => {
+  { decision: "selected", lines: ["use data w2", "use wal w2", "work"] },
+])("warns about the copy of a failed move until it is $decision", ({ lines }) => {
   const { scenario, world, release } = loseSourceDuringSwitch();
-  for (const name of ["data", "wal"]) release(name, "modified");
   expect(listMoveWarnings(world)).toEqual([]);
+  for (const name of ["data", "wal"]) release(name, "modified");
   for (const line of ["revive w1", "holds w1 data wal", "create other volume=other:/data", "work"]) scenario.run(line);
   const advice = /copy from \d{4}-.*stop db.*volume use data wal --node w2.*start db.*volume rm data wal" on w2/;
+  expect(listMoveWarnings(world)).toHaveLength(1);
+  for (const line of ["stop db", "work"]) scenario.run(line);
   expect(listMoveWarnings(world)).toMatchObject([{ about: { name: "db" }, cause: expect.stringMatching(advice) }]);
   for (const line of lines) scenario.run(line);
   expect(listMoveWarnings(world)).toEqual([]);

@@ -1,5 +1,7 @@
 import type { View } from "../../model/cluster/view.ts";
 import type { Volume } from "../../model/cluster/volume.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isDetached } from "./copies.ts";
 import { describeMovedCopy, formatUseCommand } from "./hints.ts";
@@ -8,7 +10,6 @@ import { getSlotVolumes, listSlots } from "./slot-data.ts";
 
 /** The volumes of one slot that the target of a failed move has kept, because the source may have lost them. */
 interface FailedMoveCopy {
-  readonly slot: number;
   readonly kept: readonly [Volume, ...Volume[]];
   /** The names of the slot's other volumes. */
   readonly missing: readonly string[];
@@ -16,15 +17,16 @@ interface FailedMoveCopy {
 
 /** If the replicas use the same volume names, a copy is listed once for each slot. */
 export function listFailedMoveCopies(view: View, service: Service): readonly FailedMoveCopy[] {
+  if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return [];
   const isKept = (copy: Volume): boolean =>
     copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(view, copy) !== undefined);
   const keptCopies = [...view.supersededVolumes()].filter((copy) => isKept(copy) && !isDetached(view, copy));
   return [...Map.groupBy(keptCopies, ({ nodeId }) => nodeId)].flatMap(([nodeId, copies]) =>
-    listSlots(view, service).flatMap((slot): FailedMoveCopy[] => {
+    [...new Set([...listSlots(view, service), ...(service.stoppedSlots ?? [])])].flatMap((slot): FailedMoveCopy[] => {
       const names = getSlotVolumes(view, service, slot, nodeId);
       const [first, ...more] = names.flatMap((name) => copies.filter((copy) => copy.name === name));
       const missing = names.filter((name) => !copies.some((copy) => copy.name === name));
-      return first === undefined ? [] : [{ slot, kept: [first, ...more], missing }];
+      return first === undefined ? [] : [{ kept: [first, ...more], missing }];
     }),
   );
 }
@@ -38,5 +40,5 @@ export function describeFailedMoveCopy({ spec }: Service, { kept, missing }: Fai
       : `the data in ${describeMovedCopy(first)}`;
   const limit = missing.length === 0 ? "" : `, which does not include volume ${missing.join(" or ")}`;
   const steps = `"skein service stop ${spec.Name}", "${formatUseCommand(kept, first.hostname)}" and "skein service start ${spec.Name}"`;
-  return `${data}${limit}; if the service is missing data, switch to that copy, which has no later writes, with ${steps}`;
+  return `${data}${limit}. If ${spec.Name} is missing data, switch to that copy with ${steps}; the service then no longer sees any data written since the move`;
 }

@@ -368,6 +368,8 @@ export interface Explanation {
   readonly RestartLimits?: readonly string[];
   /** The service's problems that a task's log may explain, most severe first. Absent if there is no such problem. */
   readonly Failures?: readonly { readonly Title: string; readonly Cause: string; readonly TaskID: string }[];
+  /** Reasons to check the service's data. Absent if there is no such reason. */
+  readonly Warnings?: readonly string[];
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no standby copies. */
   readonly Standbys?: readonly StandbyStatus[];

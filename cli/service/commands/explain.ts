@@ -31,6 +31,10 @@ export const explain = command({
     const { api, terminal } = context;
     const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
     const isTable = (values.format ?? "table") === "table";
+    if (isTable && response.Warnings !== undefined) {
+      for (const warning of response.Warnings) terminal.printLine(escapeLine(warning));
+      terminal.printLine("");
+    }
     if (isTable && response.Update !== undefined) {
       terminal.printLine(escapeLine(`The update is held: ${response.Update.Message}`));
       terminal.printLine("");

@@ -6,5 +6,10 @@ import { findKeptCopyProblems } from "./problems.ts";
 export const moves: Feature = {
   loadManager: () => import("./manager.ts"),
   createRoutes: serviceMoveRoutes,
-  findServiceProblems: findKeptCopyProblems,
+  explain: (view, service) => {
+    const Warnings = findKeptCopyProblems(view, service).map(({ title, cause }) => `${title}: ${cause}`);
+    return Warnings.length === 0 ? {} : { Warnings };
+  },
+  // `findServiceProblems` skips stopped services, but stopping the service is only the first step of the fix.
+  findClusterProblems: (view) => [...view.services()].flatMap((service) => findKeptCopyProblems(view, service)),
 };

@@ -3,28 +3,25 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../../volume/failed-move-copies.ts";
-import { getSlotTasks } from "../../volume/slot-data.ts";
 
-/** Warns if a task has started without the copy that a failed move has kept. That copy may be the only original. */
+/** Warns about the copies that failed moves have kept. Such a copy may be the only one with the original data. */
 export function findKeptCopyProblems(view: View, service: Service): readonly Problem[] {
-  if (!followsVolumes(service)) return [];
+  if (service.removedAt !== undefined || !followsVolumes(service)) return [];
   const name = service.spec.Name;
   const problems = new Map<string, Problem>();
   for (const copy of listFailedMoveCopies(view, service)) {
-    const [{ id, hostname, reservedBy, supersededAt = 0, copiedAt: since = supersededAt }] = copy.kept;
+    const [{ id, hostname, supersededAt = 0, copiedAt }] = copy.kept;
     // Until its node has checked a reserved copy, only a recorded loss of the source is a reason to warn.
-    if (reservedBy !== undefined && copy.kept.every(({ lostSource }) => lostSource === undefined)) continue;
-    const tasks = getSlotTasks(view, service, copy.slot);
-    // The error of a waiting task already offers the copy.
-    if (!tasks.some(({ meta, status }) => meta.createdAt >= since && status.runningAt !== undefined)) continue;
-    const remove = `run "docker volume rm ${copy.kept.map((volume) => volume.name).join(" ")}" on ${hostname}`;
+    if (copiedAt === undefined && copy.kept.every(({ lostSource }) => lostSource === undefined)) continue;
+    const remove = `"docker volume rm ${copy.kept.map((volume) => volume.name).join(" ")}" on ${hostname}`;
+    const cleanup = `If you have checked that ${name} is running with all of its data, remove the copy with ${remove}`;
     problems.set(id, {
       id: `move-copy/${service.id}/${id}`,
       level: "warning",
       about: { kind: "service", id: service.id, name },
       title: `Check the data of ${name} after a failed move`,
-      cause: `the service does not use ${describeFailedMoveCopy(service, copy)}; if its data is complete, ${remove}`,
-      since,
+      cause: `the service does not use ${describeFailedMoveCopy(service, copy)}. ${cleanup}`,
+      since: copiedAt ?? supersededAt,
       command: "skein volume ls",
     });
   }

@@ -262,6 +262,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     volumeStore.set("reset_data", "data");
     await until("the end of the cleanup", async () => (await world.copies("reset_data"))["w2"]?.Reserved !== true);
     expect(fs.existsSync(world.path("w2", "reset_data", "base"))).toBe(true);
+    expect((await cli("service", "explain", "reset")).stdout).toContain("skein volume use reset_data --node w2");
   });
 
   test("fails before stopping the task if the target node cannot pull the image, lacks disk space or already has data in the volume", async () => {
