@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { badRequest } from "../../../base/error.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { LogRecord, LogsRequest, ManagerBackend } from "../backend.ts";
@@ -56,11 +57,16 @@ export function streamLogs(
   return { status: 200, headers: getLogHeaders(call, format), body };
 }
 
+/** Without this limit, a fast client would get the buffered lines of all tasks at once, which delays heartbeats. */
+const recordsPerTurn = 256;
+
 async function* encodeRecords(
   read: () => AsyncIterable<LogRecord>,
   encode: (record: LogRecord) => Uint8Array,
 ): AsyncGenerator<Uint8Array> {
+  let count = 0;
   for await (const record of read()) {
+    if (++count % recordsPerTurn === 0) await setImmediate();
     const bytes = encode(record);
     if (bytes.length > 0) yield bytes;
   }

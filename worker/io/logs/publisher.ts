@@ -14,7 +14,7 @@ import { splitLogLines } from "./split-lines.ts";
 export type LogLookup = (task: TaskId) => Promise<LogOpener | undefined>;
 
 /** The leader buffers up to 16 messages for each task whose stream it has paused. */
-const maxChunkBytes = 64 * 1024;
+const maxChunkBytes = 16 * 1024;
 /**
  * The size of a log line's timestamp and protobuf field headers. This overhead must be counted, because it dominates
  * the message size for empty lines.
