@@ -507,13 +507,19 @@ class WorkerImpl implements Worker {
   }
 
   async #findLog(task: TaskId): Promise<LogOpener | undefined> {
-    // Prefer a feature's copy, because the container is about to be removed if such a copy exists.
+    // Prefer the archive, because the container is about to be removed if an archive exists.
+    const archive = await this.#findArchivedLog(task);
+    const containerId = this.#executor.records.get(task)?.containerId;
+    if (archive !== undefined || containerId === undefined) return archive;
+    return openContainerLog(this.#options.engine, containerId, () => this.#findArchivedLog(task));
+  }
+
+  async #findArchivedLog(task: TaskId): Promise<LogOpener | undefined> {
     for (const feature of this.#features) {
       const log = await feature.findLog?.(task);
       if (log !== undefined) return log;
     }
-    const containerId = this.#executor.records.get(task)?.containerId;
-    return containerId === undefined ? undefined : openContainerLog(this.#options.engine, containerId);
+    return undefined;
   }
 
   #isRestoringVolume(volume: string): boolean {

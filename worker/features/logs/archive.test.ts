@@ -7,6 +7,7 @@ import { selectEvictions } from "./eviction.ts";
 
 const task = { taskId: "t1", name: "web.1", serviceId: "s1", serviceName: "web", stack: "shop" };
 const filter = { kind: "stack", key: "shop" };
+const request = { follow: false, stdout: true, stderr: true, tail: "all", since: "" };
 const { signal } = new AbortController();
 
 function setUp(lines: readonly string[]) {
@@ -29,11 +30,28 @@ test("keeps the last 10 MiB of a log across a restart, and deletes damaged files
   writeFileSync(`${directory}/t2.gz`, "damaged");
   const restarted = start();
   expect(await restarted.list(filter)).toMatchObject([task]);
-  const request = { follow: false, stdout: true, stderr: true, tail: "all", since: "" };
   const lines = await Array.fromAsync((await restarted.open("t1"))(request, signal));
   expect(Math.round(lines.length / 100)).toBe(10);
   expect(Buffer.from(lines.at(-1).text).toString().trim()).toBe("1499");
   expect(readdirSync(directory)).toEqual(["t1.gz"]);
+});
+
+test("returns no lines when an archive is evicted between its lookup and the read", async () => {
+  let budget = 2 ** 30;
+  const archive = setUp(["old\n"]).start({ getBudget: () => budget });
+  await archive.add(task, "c1");
+  const read = await archive.open("t1");
+  budget = 0;
+  await archive.prune();
+  expect(await Array.fromAsync(read(request, signal))).toEqual([]);
+});
+
+test("fails to read an archive whose file was deleted by another process", async () => {
+  const { directory, start } = setUp(["old\n"]);
+  const archive = start();
+  await archive.add(task, "c1");
+  rmSync(`${directory}/t1.gz`);
+  await expect(Array.fromAsync((await archive.open("t1"))(request, signal))).rejects.toThrow("ENOENT");
 });
 
 test("deletes the archives of an earlier cluster", async () => {

@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../../base/clock.ts";
-import { getErrorMessage } from "../../../base/error.ts";
+import { getErrorMessage, hasErrorCode } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
@@ -86,8 +86,13 @@ export class LogArchive {
     const readAll: LogOpener = async function* (request, signal) {
       if (Number(request.tail) === 0) return;
       const since = parseSince(request.since);
-      for await (const line of readLines(path, signal))
-        if (request[line.stream] && (since === 0n || parseTimestampNanos(line.timestamp) >= since)) yield line;
+      try {
+        for await (const line of readLines(path, signal))
+          if (request[line.stream] && (since === 0n || parseTimestampNanos(line.timestamp) >= since)) yield line;
+      } catch (error) {
+        // An archive that was evicted after the lookup is empty, as it would be for a later request.
+        if (!hasErrorCode(error, "ENOENT") || index.has(taskId)) throw error;
+      }
     };
     const readTail = filterLog(readAll, () => true);
     return (request, signal) => (request.tail === "all" ? readAll : readTail)(request, signal);

@@ -1,10 +1,25 @@
 import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { type Engine, type LogLine, type LogRequest, respondsToPing } from "../../engine/engine.ts";
 import type { LogOpener } from "./search.ts";
 
-export function openContainerLog(engine: Engine, container: string): LogOpener {
-  return (request, signal) => readLines(engine, container, { request, signal });
+/**
+ * The container can be removed between this call and the read. The log then comes from `findArchive`, or is empty, as
+ * it would be for a request that arrives after the removal.
+ */
+export function openContainerLog(
+  engine: Engine,
+  container: string,
+  findArchive: () => Promise<LogOpener | undefined>,
+): LogOpener {
+  return (request, signal) => readLines(engine, container, { request, signal, findArchive });
+}
+
+interface ReadOptions {
+  readonly request: LogRequest;
+  readonly signal: AbortSignal;
+  readonly findArchive: () => Promise<LogOpener | undefined>;
 }
 
 /**
@@ -15,7 +30,7 @@ export function openContainerLog(engine: Engine, container: string): LogOpener {
 async function* readLines(
   engine: Engine,
   container: string,
-  { request, signal }: { readonly request: LogRequest; readonly signal: AbortSignal },
+  { request, signal, findArchive }: ReadOptions,
 ): AsyncGenerator<LogLine> {
   for (let timeoutCount = 0; ; ) {
     let hasStarted = false;
@@ -26,12 +41,25 @@ async function* readLines(
       }
       return;
     } catch (error) {
-      if (hasStarted || signal.aborted || !isEngineError(error, "away")) throw error;
+      if (hasStarted || signal.aborted) throw error;
+      if (!isEngineError(error, "away")) {
+        if (!(await isRemoved(engine, container, error))) throw error;
+        return yield* (await findArchive())?.(request, signal) ?? [];
+      }
       if (await respondsToPing(engine)) timeoutCount += 1;
       if (timeoutCount === maxTimeouts) throw error;
     }
     await wait(retryMs, signal);
   }
+}
+
+/** The status code is not sufficient, because a missing or disabled log plugin can also cause status 404 or 409. */
+async function isRemoved(engine: Engine, container: string, logError: unknown): Promise<boolean> {
+  if (getErrorMessage(logError).includes("dead or marked for removal")) return true;
+  return await engine.inspect(container).then(
+    (status) => status === undefined,
+    () => false,
+  );
 }
 
 const maxTimeouts = 2;

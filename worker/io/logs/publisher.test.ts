@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 
-/* Tests log requests while the engine or a single container is unresponsive. */
+/* Tests log requests while the engine or a single container is unresponsive, and while a container is removed. */
 
 let engine: MemoryEngine;
 let harness: WorkerHarness;
@@ -59,4 +60,43 @@ test("times out a log request for an unresponsive container", async () => {
   expect(receivedLines("t1")).toEqual([]);
   await until("its end", () => receivedLines("t1").length > 0);
   expect(receivedLines("t1")).toEqual(["error: the engine did not respond"]);
+});
+
+/** Requests the log of a task, and runs `interfere` just before the engine receives that request. */
+async function readLogAfter(taskId: string, interfere: (containerId: string) => Promise<void>) {
+  const readLog = engine.logs.bind(engine);
+  vi.spyOn(engine, "logs").mockImplementationOnce(async function* (containerId, request, signal) {
+    await interfere(containerId);
+    yield* readLog(containerId, request, signal);
+  });
+  requestLog(taskId);
+  await until("the response", () => harness.leader.chunks.some(({ id }) => id === taskId));
+  return receivedLines(taskId);
+}
+
+async function removeTask(taskId: string, containerId: string): Promise<void> {
+  harness.leader.change([], [`task/${taskId}`]);
+  await until("the removal", async () => (await engine.inspect(containerId)) === undefined);
+}
+
+test("sends the archived log when the task is removed during the request", async () => {
+  expect(await readLogAfter("t1", (containerId) => removeTask("t1", containerId))).toEqual(["web.1.t1"]);
+});
+
+test("reports no error when a task without output is removed during the request", async () => {
+  harness.leader.assign(sampleTask("t3", { slot: 3 }));
+  await harness.untilState("t3", "running");
+  expect(await readLogAfter("t3", (containerId) => removeTask("t3", containerId))).toEqual([]);
+});
+
+test("reports no error while the engine is still removing the container", async () => {
+  const error = new EngineError("conflict", "can not get logs from container which is dead or marked for removal");
+  expect(await readLogAfter("t1", () => Promise.reject(error))).toEqual([]);
+});
+
+test.each([
+  ["absent", 'plugin "loki" not found'],
+  ["conflict", "plugin loki found but disabled"],
+])("reports the engine's %s error when the container still exists", async (kind, message) => {
+  expect(await readLogAfter("t1", () => Promise.reject(new EngineError(kind, message)))).toEqual([`error: ${message}`]);
 });
