@@ -31,6 +31,8 @@ async function startConsole(script = "trap exit TERM; echo started; sleep 1000 &
   return session;
 }
 
+const findFollower = async (): Promise<string> => ((await leader()) === "m2" ? "m3" : "m2");
+
 async function waitForCleanup(timeoutMs = 30_000): Promise<void> {
   const isClean = async () =>
     (await engine("w1", "ps", "-aq", "--filter", "label=skein.run")) === "" &&
@@ -40,7 +42,7 @@ async function waitForCleanup(timeoutMs = 30_000): Promise<void> {
 
 beforeAll(async () => {
   await startSmallLab(lab, 3);
-  follower = (await leader()) === "m2" ? "m3" : "m2";
+  follower = await findFollower();
   await docker("m1", "network", "create", "-d", "overlay", "back");
   await lab.exec("m1", ["docker", "secret", "create", "password", "-"], "hunter2");
   const options = "--network back --secret password -e NAME=shop --constraint node.role==worker --stop-grace-period 2s";
@@ -170,6 +172,8 @@ test("stops the command without ending its input when the client is killed", asy
 });
 
 test("reports the loss of the leader, and removes the task", async () => {
+  // There may have been an election since the setup, for example on a busy host.
+  follower = await findFollower();
   const { result } = await startConsole();
   const host = await leader();
   expect(host).not.toBe(follower);
