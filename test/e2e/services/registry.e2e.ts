@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -99,12 +99,20 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", ...update, "--image", image, "app");
   expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
+  const pulled = splitLines(await engine("w1", "images", "--quiet", "--no-trunc", "skein.internal/app"));
+  expect(pulled).not.toEqual([]);
   // Set a disk usage limit of 1%, so that the node treats its disk as full and removes unused images.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
-  const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
-  await eventually("no image of the service", async () => !(await images("w1")).includes("/app"), 120_000);
-  expect(await images("w1")).toContain("busybox");
+  // Poll the log, because listing images can fail while the containerd image store removes one (moby/moby#52688).
+  const areRemoved = async () => {
+    const removals = readFileSync(lab.host("w1").skeinLog, "utf8").match(/removed an unused image.*/g) ?? [];
+    return pulled.every((id) => removals.some((line) => line.includes(id)));
+  };
+  await eventually("the service's images to be removed", areRemoved, 120_000);
+  const remaining = await engine("w1", "images", "--format", "{{.Repository}}");
+  expect(remaining).not.toContain("/app");
+  expect(remaining).toContain("busybox");
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
