@@ -1,5 +1,5 @@
 import { relative } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
 import { labName, root } from "../harness/cluster.ts";
 import { serverScript } from "../ingress/servers.ts";
 import { BackgroundCommand, counterStack } from "../machines/helpers.ts";
@@ -39,7 +39,15 @@ function listContainers(cluster: ReleaseCluster): Promise<readonly string[]> {
   return Promise.all(cluster.hosts.map((host) => cluster.sh(host, line)));
 }
 
+/** The hosts keep their logs in memory, so the logs are lost when the lab stops. */
+async function printLogs(cluster: ReleaseCluster): Promise<void> {
+  for (const host of cluster.hosts)
+    console.log((await cluster.try(host, "journalctl --unit skeind --lines 150")).stdout);
+}
+
 async function expectUpgradeUnderLoad(cluster: ReleaseCluster): Promise<void> {
+  // The logs show whether a restart of skeind took more than 15 seconds, after which its tasks are rescheduled.
+  onTestFailed(() => printLogs(cluster));
   const urls = cluster.hosts.map((host) => `http://${cluster.plan(host).address}:8080/`);
   for (const url of urls)
     await waitFor(url, async () => /count: \d+/.test((await cluster.try("client", `curl -s -m 5 ${url}`)).stdout));
