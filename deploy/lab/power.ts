@@ -33,9 +33,13 @@ export async function powerOn(host: HostPlan, allHosts: readonly HostPlan[]): Pr
  */
 export async function powerOff(host: HostPlan): Promise<void> {
   const { init } = findHostProcesses(readProcesses(), host);
-  if (init !== undefined) process.kill(init.pid, "SIGKILL");
+  // The link goes first. Otherwise, the kernel would close the connections of the killed processes, and their peers
+  // would receive a FIN or RST that a power failure never sends.
   await disconnectFromUnderlay(host);
-  if (init !== undefined) await waitForExit(init, host);
+  if (init !== undefined) {
+    process.kill(init.pid, "SIGKILL");
+    await waitForExit(init, host);
+  }
   // Delete the proxy's files explicitly. A real host stores them in /run and loses them at power-off, but the lab keeps
   // this directory.
   rmSync(`${host.runDirectory}/ingress`, { recursive: true, force: true });
