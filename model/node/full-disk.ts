@@ -19,6 +19,12 @@ export function hasNearlyFullDisk(node: Node | undefined): boolean {
 
 const noDirectories: readonly string[] = [];
 
+/** Returns undefined if the node has free space. */
+export function describeFullDisk(node: Node): string | undefined {
+  const directories = getExhaustedDirectories(node);
+  return directories.length === 0 ? undefined : `no space or inodes left in ${directories.join(" and ")}`;
+}
+
 /** Describes the full directories and their impact. Returns undefined if the node has free space. */
 export function formatFullDiskMessage(node: Node): string | undefined {
   const directories = getExhaustedDirectories(node);

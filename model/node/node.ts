@@ -9,6 +9,7 @@ import type { GenericResource } from "../service/spec.ts";
 export type Role = "worker" | "manager";
 export type Availability = "active" | "pause" | "drain";
 
+import type { NodeCondition } from "./condition.ts";
 import type { MeshReachability } from "./reachability.ts";
 
 /** A cluster host that runs `skeind` and a Docker Engine. */
@@ -27,6 +28,12 @@ export interface Node {
    * clears this field.
    */
   readonly fullLogDirectory?: string;
+  /** The planner derives this field from the reports of all nodes. Read it with `getConditions`. */
+  readonly conditions?: readonly NodeCondition[];
+  /** The last few times at which the node was marked down while it was active, oldest first. */
+  readonly recentDowns?: readonly Instant[];
+  /** The latest evidence that this node fails to start containers that other nodes can start. */
+  readonly startFailure?: { readonly at: Instant; readonly error: string };
   /**
    * The node's unique index, starting at 1. It determines the node's /24 mesh subnet: the subnet's address is the mesh
    * pool's address plus index × 256.
@@ -138,6 +145,14 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
    * disk accepts no new tasks.
    */
   readonly exhaustedDisks?: readonly string[];
+  /** The operation that hangs in the container runtime, although the engine responds. Empty or absent if none hangs. */
+  readonly runtimeHang?: string;
+  /** The IDs of the nodes that respond to none of this node's liveness probes. */
+  readonly unreachablePeers?: readonly string[];
+  /** The IDs of the nodes that respond to only some of this node's liveness probes. */
+  readonly lossyPeers?: readonly string[];
+  /** Whether the host's available memory is nearly exhausted. */
+  readonly isLowOnMemory?: boolean;
   /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
   readonly unsupportedLimits?: readonly string[];
   /** Whether the kernel supports IPv6. Absent in versions that support only one subnet per network. */

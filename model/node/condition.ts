@@ -1,0 +1,90 @@
+import type { Instant } from "../../base/clock.ts";
+import { describeFullDisk } from "./full-disk.ts";
+import type { Node } from "./node.ts";
+
+/** The tasks that an effect applies to. `networked` tasks use an overlay network or the routing mesh. */
+export type TaskScope = "all" | "networked";
+
+export interface ConditionEffects {
+  /** The node accepts none of these tasks. */
+  readonly rejects?: TaskScope;
+  /** The node gets a new task only if no other node can run that task. */
+  readonly isAvoided?: true;
+  /** These tasks move to other nodes, if they are stateless. */
+  readonly evacuates?: TaskScope;
+  /** When the node reconnects, the running replacements of its tasks are kept. */
+  readonly keepsReplacements?: true;
+}
+
+interface ConditionRule extends ConditionEffects {
+  readonly label: string;
+  readonly level: "error" | "warning";
+  /** The evidence must last this long. The delay also lets other nodes report the same fault before any task moves. */
+  readonly delayMs: number;
+}
+
+const rules = {
+  "disk-full": { label: "disk full", level: "error", delayMs: 0, rejects: "all" },
+  "runtime-hung": { label: "runtime hung", level: "error", delayMs: 10_000, rejects: "all", evacuates: "all" },
+  "no-data-path": {
+    label: "no data path",
+    level: "error",
+    delayMs: 15_000,
+    rejects: "networked",
+    evacuates: "networked",
+  },
+  "starts-fail": { label: "starts fail", level: "error", delayMs: 0, isAvoided: true },
+  "peer-unreachable": { label: "peer unreachable", level: "error", delayMs: 20_000 },
+  "packet-loss": { label: "packet loss", level: "warning", delayMs: 20_000, isAvoided: true },
+  flapping: { label: "flapping", level: "warning", delayMs: 0, isAvoided: true, keepsReplacements: true },
+  "low-memory": { label: "low memory", level: "warning", delayMs: 30_000, isAvoided: true },
+} as const satisfies Record<string, ConditionRule>;
+
+export type ConditionKind = keyof typeof rules;
+
+/** The faults that a connected node can have, and their effects. The most severe fault comes first. */
+export const conditionRules: Readonly<Record<ConditionKind, ConditionRule>> = rules;
+
+export interface NodeCondition {
+  readonly kind: ConditionKind;
+  /** The time when the evidence appeared. */
+  readonly since: Instant;
+  readonly detail: string;
+  /**
+   * - `pending`: the rule's delay has not elapsed. The condition is hidden, and has no effect.
+   * - `unconfirmed`: too few other nodes report the fault. The condition is shown, and has no effect.
+   * - `widespread`: at least half of the nodes have the condition, so no task moves.
+   */
+  readonly state: "pending" | "unconfirmed" | "widespread" | "active";
+}
+
+const noConditions: readonly NodeCondition[] = [];
+
+/** Returns the node's conditions, except for pending conditions and for kinds that only a newer version defines. */
+export function getConditions(node: Node): readonly NodeCondition[] {
+  const stored =
+    node.conditions?.filter(({ kind, state }) => state !== "pending" && Object.hasOwn(rules, kind)) ?? noConditions;
+  // A full disk is derived when it is read, because older leaders record full disks but no conditions.
+  const detail = describeFullDisk(node);
+  if (detail === undefined) return stored;
+  return [{ kind: "disk-full", since: node.meta.updatedAt, detail, state: "active" }, ...stored];
+}
+
+export function getEffects({ kind, state }: NodeCondition): ConditionEffects {
+  const rule = conditionRules[kind];
+  if (state === "active") return rule;
+  return state === "widespread" && (rule.isAvoided || rule.rejects !== undefined) ? { isAvoided: true } : {};
+}
+
+/** Returns the node's first condition whose effects match. */
+export function findCondition(
+  node: Node | undefined,
+  matches: (effects: ConditionEffects) => boolean | undefined,
+): NodeCondition | undefined {
+  return node && getConditions(node).find((condition) => matches(getEffects(condition)));
+}
+
+/** Whether the scheduler ranks the node below all other nodes. */
+export function isAvoided(node: Node): boolean {
+  return node.conditions !== undefined && findCondition(node, (effects) => effects.isAvoided) !== undefined;
+}
