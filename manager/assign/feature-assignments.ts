@@ -11,6 +11,8 @@ import type { SharedPart } from "./shared-part.ts";
 export interface FeatureAssignments {
   /** Returns the work that the node runs for the feature. */
   readonly listJobs?: (view: IndexedView, node: Node, buildTaskItem: (task: Task) => TaskItem) => readonly NodeJob[];
+  /** Returns the assignment of a task with the feature's fields. */
+  readonly extendTask?: (view: IndexedView, task: Task, item: TaskItem) => TaskItem;
   /** Returns any other items. `tasks` are the node's unfinished tasks, including the tasks of jobs. */
   readonly buildItems?: (view: IndexedView, node: Node, tasks: readonly Task[]) => readonly AssignmentItem[];
   /** Returns the nodes whose items may have changed. Called for every Raft entry, so it must be fast. */
