@@ -7,6 +7,7 @@ import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
+import type { LocalRestart } from "./local-restart.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
 
 /*
@@ -117,6 +118,13 @@ export interface TaskItem {
    * longer. Older versions ignore this field.
    */
   readonly isProxyDraining?: true;
+  /** Set on a replica that should run and that the leader has not seen terminate. */
+  readonly localRestart?: LocalRestart;
+  /**
+   * Set only by the worker, for its data plane: the container has exited, or has restarted and is not ready yet. No node
+   * then balances traffic to the task, even if the assignments list it as a backend.
+   */
+  readonly isDown?: true;
 }
 
 /**
@@ -134,6 +142,18 @@ export interface PeerItem {
   /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
   readonly sourceAddresses?: readonly string[];
   readonly isManager?: true;
+  /**
+   * The addresses of the node's tasks that a failover has abandoned, and that may still run. Every node rejects traffic
+   * to these addresses, so they must stay reserved while they are listed. Older versions ignore this field.
+   */
+  readonly fenced?: readonly TaskAddress[];
+}
+
+export interface TaskAddress {
+  /** An IPv4 address without a prefix length. */
+  readonly address: string;
+  /** The overlay network. Absent for a mesh address. */
+  readonly networkId?: NetworkId;
 }
 
 /** A network on which this node has a task. Key "network/<id>". */
@@ -288,6 +308,8 @@ export interface TaskReport {
   readonly containerName?: string;
   /** See `TaskStatus.closedPorts`. A report without this field clears it. */
   readonly closedPorts?: ClosedPorts;
+  /** The times of the latest restarts without a leader. Only the worker reads this field. */
+  readonly restartedAt?: readonly number[];
   /** Set for standalone containers only. */
   readonly isStopped?: boolean;
 }
