@@ -17,7 +17,7 @@ import {
   renderErrorPageRules,
   renderForwardingRules,
 } from "./option-rules.ts";
-import { renderPasswordRules, renderPasswordScriptLine } from "./password-check.ts";
+import { passwordCache, passwordScriptFile, renderPasswordCacheLines, renderPasswordRules } from "./password-check.ts";
 import {
   ambiguousPathPattern,
   challengePattern,
@@ -115,6 +115,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
     noResponseScriptFile,
     ...(routeOptions.some(({ maxBodyBytes }) => maxBodyBytes !== undefined) ? [bodyLimitScriptFile] : []),
     ...(hasForwardAuth ? [forwardAuthScriptFile] : []),
+    ...(hasPasswords ? [passwordScriptFile] : []),
   ];
   return [
     renderSection("global", [
@@ -141,10 +142,9 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "ssl-default-bind-options ssl-min-ver TLSv1.2",
       "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
       "ssl-load-extra-files none",
-      // A script per thread needs no lock. But the password script has a shared cache, and HAProxy 2 crashes if a request
-      // uses both kinds of script.
-      ...scripts.map((file) => `${hasPasswords ? "lua-load" : "lua-load-per-thread"} ${configDirectory}/${file}`),
-      ...(hasPasswords ? [renderPasswordScriptLine(configDirectory)] : []),
+      // Never use `lua-load`. Before version 2.6.17, a filter changes the shared Lua state without its lock, which crashes
+      // HAProxy under load.
+      ...scripts.map((file) => `lua-load-per-thread ${configDirectory}/${file}`),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
     renderSection("defaults", defaultLines),
@@ -176,6 +176,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
           "use_backend %[var(txn.backend)]",
         ])
       : "",
+    hasPasswords ? renderSection(`frontend ${passwordCache}`, renderPasswordCacheLines(configDirectory)) : "",
     renderSection("frontend repeat-delay", renderDelayFrontendLines(configDirectory)),
     renderSection(`backend ${httpsRedirectBackend}`, [
       `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,

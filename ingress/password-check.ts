@@ -6,6 +6,10 @@
  *
  * Each route has a small file that contains the path of its checker's socket. Replacing that file changes the route's
  * users without a reload.
+ *
+ * All threads share the cache of accepted credentials, so that a user who has logged in never waits for a busy checker.
+ * Threads share no Lua state, so the cache is a stick table. Lua cannot write to a stick table, and the routes use all
+ * three stick counters, so the script adds an entry through an internal frontend.
  */
 
 export function getPasswordDirectory(configDirectory: string): string {
@@ -17,15 +21,28 @@ export function getCheckerLinkFile(routeId: string): string {
   return `${routeId.replace(/[^a-z0-9]/g, (character) => `_${character.charCodeAt(0)}_`)}.link`;
 }
 
-/** The line of the `global` section that `renderPasswordRules` depends on. */
-export function renderPasswordScriptLine(configDirectory: string): string {
-  return `lua-load ${configDirectory}/${passwordScriptFile}`;
+/** The name of the internal frontend that stores accepted credentials, and of its stick table. */
+export const passwordCache = "password-cache";
+
+export function renderPasswordCacheLines(configDirectory: string): readonly string[] {
+  return [
+    "no log",
+    `bind unix@${getCacheSocket(configDirectory)} mode 600`,
+    // A full table evicts its oldest entries.
+    "stick-table type string len 64 size 10k expire 7d",
+    "http-request track-sc0 req.fhdr(authorization)",
+    "http-request return status 204",
+  ];
+}
+
+function getCacheSocket(configDirectory: string): string {
+  return `${configDirectory}/../run/passwords.sock`;
 }
 
 /** Returns the rules of a backend with basic authentication. A request passes only if the checker has accepted it. */
 export function renderPasswordRules(configDirectory: string, linkFile: string): readonly string[] {
   return [
-    `http-request lua.check_password ${getPasswordDirectory(configDirectory)}/${linkFile}`,
+    `http-request lua.check_password ${getPasswordDirectory(configDirectory)}/${linkFile} ${getCacheSocket(configDirectory)}`,
     "http-request auth realm Restricted if { var(txn.password) -m str wrong }",
     'http-request return status 503 content-type text/plain string "the password could not be checked; try again\\n" unless { var(txn.password) -m str correct }',
   ];
@@ -55,8 +72,6 @@ export function renderCheckerConfig(users: readonly string[], socket: string): s
  * password is hashed only once.
  */
 export const passwordScript = String.raw`
-local accepted, accepted_count = {}, 0
-
 local function read_socket_path(link)
   local file = io.open(link)
   if not file then return nil end
@@ -80,19 +95,18 @@ local function query(path, credentials, deadline)
   return line and line:match("^HTTP/1%.%d (%d+)")
 end
 
-local function check(txn, link)
+local function check(txn, link, cache)
   local credentials = txn.sf:req_fhdr("authorization")
   if #credentials > 2048 or not credentials:match("^%a+ +[%w+/=]+$") then return "wrong" end
-  local digest = txn.c:sha2(credentials)
   local deadline, delay = now_ms() + 10000, 20
   repeat
     local path = read_socket_path(link)
-    if path and accepted[path .. digest] then return "correct" end
+    local key = path and txn.c:base64(txn.c:sha2(path .. " " .. credentials))
+    if key and txn.sc:in_table(key, "${passwordCache}") == "1" then return "correct" end
     local status = path and query(path, credentials, deadline)
     if status == "401" then return "wrong" end
     if status == "204" then
-      if accepted_count >= 10000 then accepted, accepted_count = {}, 0 end
-      accepted[path .. digest], accepted_count = true, accepted_count + 1
+      query(cache, key, deadline)
       return "correct"
     end
     core.msleep(math.max(1, math.min(delay, deadline - now_ms())))
@@ -100,11 +114,11 @@ local function check(txn, link)
   until now_ms() >= deadline
 end
 
-core.register_action("check_password", { "http-req" }, function(txn, link)
-  local result = check(txn, link)
+core.register_action("check_password", { "http-req" }, function(txn, link, cache)
+  local result = check(txn, link, cache)
   if result then txn:set_var("txn.password", result) end
-end, 1)
+end, 2)
 `;
 
 /** Change the number whenever the script changes, so that an upgrade reloads the proxy. */
-export const passwordScriptFile = "check-password-2.lua";
+export const passwordScriptFile = "check-password-3.lua";

@@ -98,6 +98,17 @@ test("shares a checker between routes, adopts it after a restart of skeind, and 
   expect(harness.getWorkerPid()).toBe(worker);
 });
 
+test("shares accepted passwords between threads, but no Lua state", async () => {
+  const harness = createProxy({ threads: 4 });
+  await harness.apply([createRoute("a.test", [await startTask("web")], { users: [createUser("a", "secret")] })]);
+  expect(readFileSync(`${harness.options.directory}/config/haproxy.cfg`, "utf8")).not.toContain("lua-load ");
+  expect(await logIn(harness, "a.test", "a:secret")).toBe(200);
+  // A stopped checker is as unavailable as a checker that is flooded with wrong passwords.
+  process.kill(listCheckerPids(harness)[0], "SIGSTOP");
+  const statuses = await Promise.all(Array.from({ length: 32 }, () => logIn(harness, "a.test", "a:secret")));
+  expect(new Set(statuses)).toEqual(new Set([200]));
+});
+
 test("reports a password file that HAProxy cannot load", async () => {
   const { options } = createProxy();
   const binary = `${dirname(options.directory)}/haproxy`;

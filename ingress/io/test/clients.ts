@@ -15,6 +15,7 @@ interface ClientRequest {
   readonly method: string;
   readonly path: string;
   readonly body?: Buffer | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** A client with one connection. It never repeats a request. */
@@ -35,9 +36,9 @@ export const clients = {
 
 function createHttp1Client({ origin, host, ca }: ClientOptions, agent = createAgent()): Client {
   return {
-    send: ({ method, path, body }) =>
+    send: ({ method, path, body, headers }) =>
       new Promise((resolve) => {
-        const outgoing = request(`https://${origin}${path}`, { method, agent, ca, headers: { host } });
+        const outgoing = request(`https://${origin}${path}`, { method, agent, ca, headers: { host, ...headers } });
         outgoing.on("error", ({ message }) => resolve(message));
         outgoing.on("response", (response) => response.resume().on("close", () => resolve(response.statusCode ?? 0)));
         outgoing.end(body);
@@ -56,9 +57,15 @@ function createHttp2Client(
 ): Client {
   const session = connect(`https://${origin}`, { servername: host, ca }).on("error", () => undefined);
   return {
-    send: ({ method, path, body }) =>
+    send: ({ method, path, body, headers }) =>
       new Promise((resolve) => {
-        const stream = session.request({ ":method": method, ":path": path, ":authority": host, ...getHeaders(body) });
+        const stream = session.request({
+          ":method": method,
+          ":path": path,
+          ":authority": host,
+          ...getHeaders(body),
+          ...headers,
+        });
         stream.on("error", ({ message }) => resolve(message));
         stream.on("response", (response) => resolve(response[":status"] ?? 0));
         stream.on("close", () => resolve("closed"));

@@ -45,7 +45,7 @@ export function nextLoopbackAddress(): string {
 }
 
 /** Creates a real HAProxy instance that is removed when the test ends. */
-export function createProxy(): ProxyHarness {
+export function createProxy(overrides: Partial<ProxyOptions> = {}): ProxyHarness {
   const parent = mkdtempSync(`${tmpdir()}/skein-proxy-`);
   chmodSync(parent, 0o755);
   const address = nextLoopbackAddress();
@@ -59,6 +59,7 @@ export function createProxy(): ProxyHarness {
     httpsPort: isRoot ? 443 : 8443,
     user: isRoot ? nobody : undefined,
     log: (message) => warnings.push(message),
+    ...overrides,
   };
   const proxy = new IngressProxy(options);
   onTestFinished(async () => {
