@@ -7,6 +7,7 @@ import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../mo
 import { getVni } from "../model/network/encryption.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/task/assignment.ts";
 import type { NetworkAttachment } from "../model/task/task.ts";
+import { getStackLinks } from "./dns/stack-scope.ts";
 import { createIpv6Mapper } from "./ipam/dual-stack.ts";
 import { getNodeGateway, getNodeSubnet } from "./ipam/node-index.ts";
 
@@ -70,7 +71,7 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
   );
   const localEntries = attachedNetworks.filter(({ network }) => network.vni === 0);
   const overlayEntries = attachedNetworks.filter(({ network }) => network.vni !== 0);
-  if (localEntries.length === 0) return getOverlayNetworking(task, overlayEntries, self);
+  if (localEntries.length === 0) return getOverlayNetworking(task, overlayEntries, self, assignments);
   const attachments = localEntries.map((entry) => toLocalAttachment(entry, task, overlayEntries));
   // The `host` and `none` networks cannot be combined with other networks.
   if (localEntries.some(({ network }) => network.name === "host" || network.name === "none"))
@@ -85,7 +86,7 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
     ...entry,
     driverOptions: { ...entry.driverOptions, ...options },
   });
-  const { gateway, ...rest } = getOverlayNetworking(task, overlayEntries, self);
+  const { gateway, ...rest } = getOverlayNetworking(task, overlayEntries, self, assignments);
   if (gateway !== undefined) return { attachments, dns: [], gateway: toSecondaryAttachment(gateway) };
   const all = [...attachments, ...rest.attachments.map(toSecondaryAttachment)];
   const [first] = overlayEntries;
@@ -97,6 +98,7 @@ function getOverlayNetworking(
   task: TaskItem,
   attachedNetworks: readonly AttachedNetwork[],
   self: SelfItem,
+  assignments: Assignments,
 ): ContainerNetworking {
   const meshAddress = stripPrefixLength(task.gatewayAddress);
   const gateway = { network: getTaskGatewayNetwork(task, self), address: meshAddress };
@@ -115,8 +117,10 @@ function getOverlayNetworking(
       ...(entry === egressEntry && { [endpointOption.mesh]: meshAddress }),
     };
     const ipv6Address = createIpv6Mapper(entry.network)(entry.attachment.address);
+    const links = getStackLinks(task, entry.network, assignments);
     return {
       network: toOverlayNetwork(entry.network),
+      ...(links.length > 0 && { links }),
       address: stripPrefixLength(entry.attachment.address),
       ...(ipv6Address !== undefined && { ipv6Address }),
       driverOptions: { ...entry.attachment.driverOptions, ...skeinOptions },

@@ -1,3 +1,4 @@
+import { omit } from "../base/collections.ts";
 import type { NetworkId, TaskId } from "../base/id.ts";
 import { getFamily } from "../base/ip/address.ts";
 import { stripPrefixLength } from "../base/ip/ipv4.ts";
@@ -16,6 +17,7 @@ import type {
 } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
 import { getSelfRecord, type SelfRecord } from "./dns/self-record.ts";
+import { getStackScope, type StackScope } from "./dns/stack-scope.ts";
 import { createIpv6Mapper, raiseMtuForIpv6 } from "./ipam/dual-stack.ts";
 import { filterValidItems, type InvalidItemReporter } from "./valid-items.ts";
 import { getOverlayMtu, getTunnelAddress, type VxlanSender } from "./wireguard/tunnel.ts";
@@ -73,6 +75,7 @@ interface LocalTask {
   /** True if the service configures custom DNS servers for external names. */
   readonly hasNameservers: boolean;
   readonly ownRecord?: SelfRecord | undefined;
+  readonly scope?: StackScope | undefined;
 }
 
 /** VXLAN overhead in bytes, by underlay address family. */
@@ -102,11 +105,12 @@ export function computeDesiredState(
   );
   return {
     ...(proxyBackends.length > 0 && { proxyBackends }),
-    self,
+    // Any change of `self` reconfigures the routing mesh, which does not depend on DNS names.
+    self: omit(self, ["stackNames"]),
     peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
     networks: new Map(networks),
     ports: filterByKind(items, "port"),
-    tasks: filterByKind(items, "task").map((task) => toLocalTask(task, networkItems)),
+    tasks: filterByKind(items, "task").map((task) => toLocalTask(task, networkItems, self)),
   };
 }
 
@@ -163,7 +167,7 @@ function toDesiredNetwork(
   };
 }
 
-function toLocalTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask {
+function toLocalTask(task: TaskItem, networks: readonly NetworkItem[], self: SelfItem): LocalTask {
   const taskNetworks = networks.filter((network) => task.attachments.some(({ networkId }) => networkId === network.id));
   return {
     id: task.id,
@@ -173,6 +177,7 @@ function toLocalTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTas
     ...(taskNetworks.length < task.attachments.length && { hasOtherRoutes: true }),
     hasNameservers: (task.spec.ContainerSpec.DNSConfig?.Nameservers ?? []).length > 0,
     ownRecord: getSelfRecord(task),
+    scope: getStackScope(task, self),
   };
 }
 

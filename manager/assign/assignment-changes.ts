@@ -2,6 +2,7 @@ import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { getPathMtu } from "../../model/compat/nodes.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -21,6 +22,7 @@ import type { FeatureAssignments, RowChange } from "./feature-assignments.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getIngressPorts, getPublishOptions, isReady } from "./shared-items.ts";
+import { findStackNameReaders } from "./stack-names.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
@@ -83,6 +85,7 @@ export class AssignmentChanges {
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
         this.#collectRouteChange(asId(pair.id), pair.row, pair.before);
+        for (const id of findStackNameReaders(this.#view, pair.row, pair.before)) this.own.add(id);
         return;
       case "task":
         this.#collectTaskChange(pair.row, pair.before);
@@ -193,6 +196,7 @@ function getServiceFingerprint(service: Service | undefined): string {
   const { spec, endpoint } = service;
   return JSON.stringify([
     spec.Name,
+    spec.Labels[stackLabel],
     getNetworks(getServingService(service)),
     endpoint.virtualIps,
     getIngressPorts(service),

@@ -25,6 +25,7 @@ import type { FeatureAssignments } from "./feature-assignments.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
+import { buildStackNames } from "./stack-names.ts";
 
 /** Caches the assignment for each stored object. Callers get the same assignment instance until the object changes. */
 export class ItemCache {
@@ -73,7 +74,7 @@ export function buildNodeItems(
   const jobs = features.flatMap(({ listJobs }) => guard.make(node, () => listJobs?.(view, node, buildItem)) ?? []);
   const tasksToRun = [...activeTasks, ...jobs.flatMap(({ task }) => task ?? [])];
   return [
-    buildSelfItem(view, node, guard),
+    { ...buildSelfItem(view, node, guard), ...guard.make(node, () => buildStackNames(view, activeTasks)) },
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
       const item = buildItem(task);

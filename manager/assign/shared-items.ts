@@ -2,6 +2,7 @@ import type { NetworkId } from "../../base/id.ts";
 import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getPathMtu } from "../../model/compat/nodes.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
 import { isHostOrNoneNetwork } from "../../model/network/local.ts";
@@ -100,6 +101,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   const network = getNetworks(getServingService(service)).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
+  const stack = service.spec.Labels[stackLabel];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
   const tasks = [...view.tasksOfService(service.id)];
   // As in Docker, a standalone container has no DNS records while it is stopped.
@@ -112,6 +114,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
     networkId,
     serviceId: service.id,
     names,
+    ...(stack !== undefined && { stack }),
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
     backends: toNamedTasks(tasks.filter(isBackend)),

@@ -4,6 +4,7 @@ import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -39,6 +40,7 @@ export const indexes = {
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: getTraits,
+    stack: (service: Service) => tolerateInvalidSpec(() => service.spec.Labels[stackLabel], undefined),
     /** The hosts and wildcards of the service's routes. */
     host: indexByRoutes((routes) => routes.flatMap(getAllHosts)),
     /** The wildcard names that would match the hosts of the service's routes. */

@@ -28,6 +28,8 @@ export interface EngineAttachment {
   readonly driverOptions?: Labels;
   /** The container's DNS aliases, which the Docker Engine resolves. */
   readonly aliases?: readonly string[];
+  /** Entries of the form TARGET:ALIAS, as in `docker network connect --link`. */
+  readonly links?: readonly string[];
 }
 
 /** The network configuration to pass to the engine for a task's container. */

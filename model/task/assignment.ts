@@ -51,6 +51,8 @@ export interface SelfItem {
    * store.
    */
   readonly hasImageStore?: true;
+  /** The short DNS names that each stack with a task on this node defines, in lower case. */
+  readonly stackNames?: readonly { readonly stack: string; readonly names: readonly string[] }[];
   readonly trust?: TrustItem;
   /** Absent if the swarm has never used encryption or the leader runs an older version. */
   readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;
@@ -192,6 +194,8 @@ export interface ServiceItem {
   readonly kind: "service";
   readonly networkId: NetworkId;
   readonly serviceId: ServiceId;
+  /** Absent if the service belongs to no stack, or the leader runs an older version. */
+  readonly stack?: string;
   /** The service's name and its aliases on this network, lower case. */
   readonly names: readonly string[];
   /** Without a prefix length. Absent in dnsrr endpoint mode, where the names resolve directly to the backends. */

@@ -6,13 +6,16 @@ import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import { findOwnAddress } from "./self-record.ts";
+import { isInStack } from "./stack-scope.ts";
+
+type LocalTask = DesiredDataPlane["tasks"][number];
 
 /** The DNS names that this node can resolve, grouped by network. Also lists the networks of each local task. */
 export interface Zone {
   /** The source address of the node's own queries. */
   readonly self: string;
   /** The local tasks, keyed by mesh address. A task's DNS queries come from its mesh address. */
-  readonly tasks: ReadonlyMap<string, DesiredDataPlane["tasks"][number]>;
+  readonly tasks: ReadonlyMap<string, LocalTask>;
   readonly networks: ReadonlyMap<NetworkId, NetworkNames>;
 }
 
@@ -26,19 +29,33 @@ interface NetworkNames {
   readonly ipv6?: NetworkNames;
   /** The network from which these names were built. */
   readonly source?: DesiredNetwork;
+  /** The names of each stack's services on this network. An entry is built for the stack's first query. */
+  readonly byStack?: Map<string, NetworkNames>;
 }
 
-export function buildZone({ self, tasks, networks }: DesiredDataPlane): Zone {
+export function buildZone({ self, tasks, networks }: DesiredDataPlane, previous?: Zone): Zone {
   return {
     self: getNodeGateway(self.meshPool, self.slice),
-    tasks: new Map(tasks.map((task) => [task.gatewayAddress, task])),
+    tasks: new Map(tasks.map((task) => [task.gatewayAddress, keepStackNames(task, previous)])),
     networks: new Map([...networks].map(([id, network]) => [id, buildDualStackNames(network)])),
   };
 }
 
 /**
+ * Keeps the names of removed services reserved for a task that knew them. Otherwise, a task that loses its database,
+ * for example during `stack rm`, would reconnect to the database of another stack.
+ */
+function keepStackNames(task: LocalTask, previous: Zone | undefined): LocalTask {
+  const { id, scope } = task;
+  const before = previous?.tasks.get(task.gatewayAddress);
+  if (scope === undefined || before?.id !== id || !before.scope || before.scope.names === scope.names) return task;
+  const names = new Set([...scope.names, ...before.scope.names]);
+  return names.size === scope.names.length ? task : { ...task, scope: { ...scope, names: [...names] } };
+}
+
+/**
  * Resolves a name for `client`. Returns [] if the name exists but its service has no started tasks. Returns undefined
- * for an unknown name.
+ * for an unknown name. A name that the client's stack defines resolves only to services of that stack.
  */
 export function lookUpAddresses(
   zone: Zone,
@@ -48,9 +65,34 @@ export function lookUpAddresses(
 ): readonly string[] | undefined {
   const name = queryName.toLowerCase().replace(/\.$/, "");
   const visibleNetworks = getVisibleNetworks(zone, client);
+  const scope = zone.tasks.get(client)?.scope;
+  if (scope !== undefined) {
+    const stackNetworks = visibleNetworks.map((network) => getStackNetwork(network, scope.stack));
+    const addresses = lookUpInNetworks(stackNetworks, zone.tasks.get(client), name, family);
+    if (addresses !== undefined || scope.names.includes(name.replace(/^tasks\./, ""))) return addresses;
+  }
+  return lookUpInNetworks(visibleNetworks, zone.tasks.get(client), name, family);
+}
+
+function getStackNetwork(network: NetworkNames, stack: string): NetworkNames {
+  const { source, byStack } = network;
+  const cached = byStack?.get(stack);
+  if (cached !== undefined || source === undefined) return cached ?? network;
+  const services = source.services.filter((service) => isInStack(service, stack));
+  const names = services.length === source.services.length ? network : buildDualStackNames({ ...source, services });
+  byStack?.set(stack, names);
+  return names;
+}
+
+function lookUpInNetworks(
+  visibleNetworks: readonly NetworkNames[],
+  client: LocalTask | undefined,
+  name: string,
+  family: IpFamily,
+): readonly string[] | undefined {
   const getNetworkAddresses = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
     const listedAddresses = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
-    const record = zone.tasks.get(client)?.ownRecord;
+    const record = client?.ownRecord;
     const entry = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
     return entry === undefined || listedAddresses.includes(entry) ? listedAddresses : [...listedAddresses, entry];
   };
@@ -87,7 +129,7 @@ function getVisibleNetworks(zone: Zone, client: string): readonly NetworkNames[]
 }
 
 function buildDualStackNames(network: DesiredNetwork): NetworkNames {
-  const names = { ...buildNames(network), source: network };
+  const names = { ...buildNames(network), source: network, byStack: new Map<string, NetworkNames>() };
   return network.ipv6 === undefined
     ? names
     : { ...names, ipv6: buildNames({ ...network, services: getIpv6Services(network) }) };

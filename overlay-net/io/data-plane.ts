@@ -142,6 +142,7 @@ class KernelDataPlane implements DataPlane {
     | { readonly desired: DesiredDataPlane; readonly byNetworks: Map<string, readonly VirtualService[]> }
     | undefined;
   readonly #firstZone = Promise.withResolvers<Zone>();
+  #lastZone: Zone | undefined;
   #zone: Promise<Zone> = this.#firstZone.promise;
   /** The invalid items in the last assignments. They are remembered so that each item is logged only once. */
   #invalidItems: ReadonlySet<string> = new Set();
@@ -335,7 +336,8 @@ class KernelDataPlane implements DataPlane {
     const reachableState = this.#prober.filterUnresponsive(markTasksWithOtherRoutes(assignedState, this.#store));
     const { self } = reachableState;
     // Update DNS first. It needs no kernel changes, and after a restart the tasks are already sending queries.
-    this.#zone = Promise.resolve(buildZone(reachableState));
+    this.#lastZone = buildZone(reachableState, this.#lastZone);
+    this.#zone = Promise.resolve(this.#lastZone);
     this.#firstZone.resolve(this.#zone);
     await this.#store.setSelf(self);
     if (!this.#hasRemovedStaleEndpoints) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);

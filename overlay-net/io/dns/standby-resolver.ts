@@ -69,7 +69,7 @@ export async function startStandbyResolver(
       // Keep the previous state if the assignments are missing. They are briefly missing when the worker stops, because
       // it then moves its state from one file to another.
       desired = computeDesiredState(changed, placeholderMtu) ?? desired;
-      zone = buildZone(desired);
+      zone = buildZone(desired, zone);
     },
     stopRedirecting: () => host.nft(script`flush chain ${getStandbyTable(port)} redirect_queries`),
     close,

@@ -99,3 +99,15 @@ test("resolves a standalone container's hostname and short ID from another node"
   }
   await waitUntilHealthy();
 });
+
+test("resolves a name within the stack, even if another stack's container on the node has it as its hostname", async () => {
+  const inStack = (stack: string) => ["--label", `com.docker.stack.namespace=${stack}`];
+  for (const stack of ["prod", "staging"])
+    await create(`${stack}_db`, [...inStack(stack), "--hostname", "db"], "sleep 600");
+  await create("prod_web", inStack("prod"), "sleep 600");
+  const address = await untilResolved("tasks.prod_db");
+  await untilResolved("tasks.staging_db");
+  const [{ id }] = await waitForContainers("prod_web", 1);
+  const lookUp = () => engine("w1", "exec", id, "sh", "-c", "nslookup -type=a db. || true");
+  await expect.poll(async () => (await lookUp()).match(/(?<=^Address: )10\.[\d.]+$/gm)).toEqual([address]);
+});

@@ -52,11 +52,13 @@ export function buildEndpointSettings({
   ipv6Address,
   driverOptions,
   aliases,
+  links,
 }: EngineAttachment): Readonly<Record<string, unknown>> {
   return omitUndefinedFields({
     IPAMConfig: address === "" ? undefined : omitUndefinedFields({ IPv4Address: address, IPv6Address: ipv6Address }),
     DriverOpts: driverOptions,
     Aliases: aliases,
+    Links: links,
   });
 }
 

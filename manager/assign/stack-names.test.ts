@@ -1,0 +1,107 @@
+import { beforeEach, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { getContainerNetworking } from "../../overlay-net/container-networking.ts";
+import { computeDesiredState } from "../../overlay-net/desired-state.ts";
+import { buildZone, lookUpAddresses, type Zone } from "../../overlay-net/dns/zone.ts";
+import { managerFeatures } from "../control/test/features.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { Assigner } from "./assigner.ts";
+
+/* The client, prod_web, is the only task on m1. Its first network is shared with the stack "staging". */
+
+let script: ScenarioRunner;
+let assigner: Assigner;
+let zone: Zone | undefined;
+
+beforeEach(() => {
+  script = new ScenarioRunner();
+  assigner = new Assigner(() => script.world.state, managerFeatures);
+  zone = undefined;
+  script.world.onApplied = (changes) => {
+    assigner.onCommit(changes);
+    assigner.getAssignments(asId("m1"));
+  };
+  for (const line of ["nodes w1", "network shared", "network front", "network back"]) script.run(line);
+  create("prod_web", ["shared", "front"]);
+  create("staging_db", ["shared"]);
+});
+
+function create(Name: string, networks: string[], { labels = {}, Hostname = "", ...rest } = {}): void {
+  const [stack, key] = Name.split("_");
+  const TaskTemplate = {
+    ContainerSpec: { Image: "busybox", Hostname },
+    Networks: networks.map((Target) => ({ Target, Aliases: [key] })),
+    Placement: { Constraints: [`node.hostname==${key === "web" ? "m1" : "w1"}`] },
+  };
+  const Labels = { "com.docker.stack.namespace": stack, ...labels };
+  script.world.mustRun({ kind: "createService", spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }) });
+  script.run("work");
+}
+
+function getAssignments() {
+  const { own, shared } = assigner.getAssignments(asId("m1"));
+  return new Map([...shared.flatMap((part) => [...part.keys()].map((key) => [key, part.get(key).item])), ...own]);
+}
+
+function resolve(name: string, assignments = getAssignments()) {
+  const desired = computeDesiredState(assignments, 1500);
+  zone = buildZone(desired, zone);
+  return lookUpAddresses(zone, desired.tasks[0].gatewayAddress, name);
+}
+
+function getVirtualIp(name: string): string {
+  return stripPrefixLength(script.world.state.serviceByName(name).endpoint.virtualIps[0].address);
+}
+
+test("resolves a name that only another stack defines", () => {
+  expect(resolve("db")).toEqual([getVirtualIp("staging_db")]);
+});
+
+test.each(["shared", "front"])("resolves a name within the stack when the service is on network %s", (network) => {
+  create("prod_db", [network]);
+  for (const name of ["db", "DB.", `db.${network}`]) expect(resolve(name)).toEqual([getVirtualIp("prod_db")]);
+  expect(resolve("tasks.db")).toEqual([resolve("tasks.prod_db")[0]]);
+  expect(resolve("staging_db")).toEqual([getVirtualIp("staging_db")]);
+});
+
+test("does not fall back to another stack while the service has no task", () => {
+  create("prod_db", ["front"], { EndpointSpec: { Mode: "dnsrr" }, Mode: { Replicated: { Replicas: 0 } } });
+  expect([resolve("db"), resolve("tasks.db")]).toEqual([[], []]);
+});
+
+test("does not fall back to another stack when the service shares no network with the client", () => {
+  create("prod_db", ["back"]);
+  expect([resolve("db"), resolve("tasks.db")]).toEqual([undefined, undefined]);
+});
+
+test("reserves the name of a dependency that is not deployed", () => {
+  create("prod_api", ["front"], { labels: { "com.docker.compose.depends_on": "db" } });
+  expect(resolve("db")).toBeUndefined();
+});
+
+test("keeps the name reserved for a running task after the service is removed", () => {
+  create("prod_db", ["front"]);
+  expect(resolve("db")).toEqual([getVirtualIp("prod_db")]);
+  const { id } = script.world.state.serviceByName("prod_db");
+  script.world.mustRun({ kind: "removeService", id });
+  script.run("work");
+  expect(script.world.state.service(id)).toBeUndefined();
+  expect(resolve("db")).toBeUndefined();
+});
+
+test("resolves within the stack after an older manager becomes the leader", () => {
+  create("prod_db", ["shared"]);
+  resolve("db");
+  const older = [...getAssignments()].map(([key, item]) => [key, { ...item, stack: undefined, stackNames: undefined }]);
+  expect(resolve("db", new Map(older))).toEqual([getVirtualIp("prod_db")]);
+});
+
+test("keeps the engine from resolving the stack's names on a shared network", () => {
+  create("prod_db", ["front"], { Hostname: "pg{{.Task.Slot}}", Mode: { Replicated: { Replicas: 2 } } });
+  const assignments = getAssignments();
+  const task = [...assignments.values()].find(({ kind }) => kind === "task");
+  const [{ links }] = getContainerNetworking(task, assignments).attachments;
+  expect(links.map((link) => link.split(":")[1])).toEqual(expect.arrayContaining(["db", "tasks.db", "pg1", "pg2"]));
+});

@@ -1,0 +1,63 @@
+import type { NodeId } from "../../base/id.ts";
+import { tolerateInvalidSpec } from "../../model/compat/services.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { dependsOnLabel } from "../../model/labels/stack.ts";
+import { getServingService } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
+import type { Task } from "../../model/task/task.ts";
+import { getNetworks } from "../store/index.ts";
+import type { IndexedView } from "../store/reads.ts";
+
+/*
+ * A node receives only the services on its own networks. It also needs the other DNS names that the stacks of its tasks
+ * define, so that it never resolves such a name to a service of another stack.
+ */
+
+const slotTemplate = /\{\{ *\.Task\.Slot *\}\}/g;
+/** Bounds the size of the assignment. The hostnames of higher slots resolve within the stack while their tasks run. */
+const slotsMax = 32;
+const cache = new WeakMap<Service, readonly string[]>();
+
+export function buildStackNames(view: IndexedView, tasks: readonly Task[]): Pick<SelfItem, "stackNames"> {
+  const stacks = [...new Set(tasks.flatMap(({ serviceLabels }) => serviceLabels[stackLabel] ?? []))].sort();
+  const stackNames = stacks.map((stack) => ({
+    stack,
+    names: [...new Set(view.find("service", "stack", stack).flatMap(getDefinedNames))].sort(),
+  }));
+  return stackNames.length === 0 ? {} : { stackNames };
+}
+
+/** Returns the nodes whose stack names may have changed together with a service. */
+export function findStackNameReaders(
+  view: IndexedView,
+  row: Service | undefined,
+  before: Service | undefined,
+): readonly NodeId[] {
+  const stacks = new Set([row, before].map((service) => service?.spec.Labels[stackLabel]));
+  if (row && before && stacks.size === 1 && getDefinedNames(row).join() === getDefinedNames(before).join()) return [];
+  return [...stacks]
+    .flatMap((stack) => (stack === undefined ? [] : view.find("service", "stack", stack)))
+    .concat(row && before ? [row] : [])
+    .flatMap(({ id }) => [...view.tasksOfService(id)].flatMap(({ nodeId }) => nodeId ?? []));
+}
+
+function getDefinedNames(service: Service): readonly string[] {
+  const names = cache.get(service) ?? tolerateInvalidSpec(() => listDefinedNames(service), []);
+  cache.set(service, names);
+  return names;
+}
+
+/** Includes the service's dependencies, because the compose file defines them even while they are not deployed. */
+function listDefinedNames(service: Service): readonly string[] {
+  const { spec } = getServingService(service);
+  if (spec.Labels[stackLabel] === undefined) return [];
+  const { Hostname = "" } = spec.TaskTemplate.ContainerSpec;
+  const slots = Math.max(1, Math.min(spec.Mode.Replicated?.Replicas ?? 1, slotsMax));
+  const names = [
+    ...getNetworks({ spec }).flatMap(({ Aliases = [] }) => Aliases),
+    ...Array.from({ length: slots }, (_, index) => Hostname.replace(slotTemplate, `${index + 1}`)),
+    ...(spec.Labels[dependsOnLabel]?.split(",") ?? []),
+  ];
+  return [...new Set(names.filter((name) => /^[\w.-]+$/.test(name)).map((name) => name.toLowerCase()))];
+}

@@ -1,0 +1,42 @@
+import { stackLabel } from "../../model/labels/affinity.ts";
+import type { Assignments, NetworkItem, SelfItem, ServiceItem, TaskItem } from "../../model/task/assignment.ts";
+
+/** A task's stack, and the DNS names that must never resolve to a service outside that stack. */
+export interface StackScope {
+  readonly stack: string;
+  readonly names: readonly string[];
+}
+
+export function getStackScope({ serviceLabels }: TaskItem, { stackNames }: SelfItem): StackScope | undefined {
+  const stack = serviceLabels[stackLabel];
+  if (stack === undefined) return undefined;
+  return stackNames?.find((scope) => scope.stack === stack) ?? { stack, names: [] };
+}
+
+/** Older leaders do not send a service's stack, but `stack deploy` puts the stack into the service's name. */
+export function isInStack(service: ServiceItem, stack: string): boolean {
+  if (service.stack !== undefined) return service.stack === stack;
+  return service.names[0]?.startsWith(`${stack.toLowerCase()}_`) === true;
+}
+
+/**
+ * Returns the links for a task's endpoint on a network that other stacks can use.
+ *
+ * The engine resolves the hostnames of the node's containers without querying Skein, so another stack's container with
+ * `hostname: db` would take the name `db`. The engine skips that lookup for the alias of a link, and forwards the query
+ * if the link's target does not exist. This target is longer than the 64 characters that Linux allows in a hostname.
+ */
+export function getStackLinks(task: TaskItem, network: NetworkItem, assignments: Assignments): readonly string[] {
+  const self = assignments.get("self");
+  const scope = self?.kind === "self" ? getStackScope(task, self) : undefined;
+  if (scope === undefined || !isSharedNetwork(network, scope.stack, assignments)) return [];
+  const target = `resolved-by-skein-within-the-stack-of-task-${task.id}`;
+  return scope.names.flatMap((name) => [`${target}:${name}`, `${target}:tasks.${name}`]);
+}
+
+function isSharedNetwork({ id, labels }: NetworkItem, stack: string, assignments: Assignments): boolean {
+  if (labels[stackLabel] !== stack) return true;
+  for (const item of assignments.values())
+    if (item.kind === "service" && item.networkId === id && (item.stack ?? stack) !== stack) return true;
+  return false;
+}
