@@ -202,11 +202,12 @@ async function deployService(
   context: ClientContext,
   before: Service | undefined,
   spec: ServiceSpec,
-  { stack, options, builtImages, getRegistryAuth, progress: { hasWaited } }: Deployment,
+  { stack, compose, options, builtImages, getRegistryAuth, progress: { hasWaited } }: Deployment,
 ): Promise<WaitTarget> {
   const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
-  const update = { stack, spec, auth, resolve, hasWaited, builtImages };
+  const deployLabels = compose.services?.[spec.Name.slice(stack.length + 1)]?.deploy?.labels ?? {};
+  const update = { stack, spec, auth, resolve, hasWaited, builtImages, deployLabels };
   if (before !== undefined) return updateService(context, before, update);
   try {
     return { id: await createService(context, update) };
@@ -234,13 +235,24 @@ function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string
   return hasWaited ? { overwrite: "false" } : {};
 }
 
+/** Keeps the URL well below the server's limit for the size of the headers. */
+const listedLabelsMax = 80;
+
+/** Lists the settings that a later `docker stack deploy` can read, and may therefore remove. It keeps all other settings. */
+function getLabelsQuery({ deployLabels }: ServiceUpdate): Readonly<Record<string, string>> {
+  const labels = Object.keys(deployLabels)
+    .filter((label) => label.startsWith("skein."))
+    .slice(0, listedLabelsMax);
+  return labels.length === 0 ? {} : { deployLabels: labels.join() };
+}
+
 async function createService(context: ClientContext, update: ServiceUpdate): Promise<string> {
   const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Creating service ${spec.Name}`);
   const body = await prepareSpec(context, undefined, update);
   const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", {
-    query: getOverwriteQuery(update),
+    query: { ...getOverwriteQuery(update), ...getLabelsQuery(update) },
     body,
     headers: auth === undefined ? {} : { "x-registry-auth": auth },
   });
@@ -250,6 +262,8 @@ async function createService(context: ClientContext, update: ServiceUpdate): Pro
 
 interface ServiceUpdate {
   readonly stack: string;
+  /** The labels that the file sets under `deploy.labels`. */
+  readonly deployLabels: Readonly<Record<string, string>>;
   readonly hasWaited: boolean;
   readonly spec: ServiceSpec;
   readonly auth: string | undefined;
@@ -264,7 +278,7 @@ async function updateService(context: ClientContext, before: Service, update: Se
   const body = await prepareSpec(context, before, update);
   try {
     const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
-    const query = { ...getOverwriteQuery(update), ...(rerun !== undefined && { rerun }) };
+    const query = { ...getOverwriteQuery(update), ...getLabelsQuery(update), ...(rerun !== undefined && { rerun }) };
     const updateResult = await sendSpec(api, before, body, { auth, query });
     for (const warning of updateResult.warnings) terminal.warn(`${warning}\n`);
     return {

@@ -45,6 +45,8 @@ export type CoreCommand =
       readonly spec: ServiceSpec;
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
+      /** See `Service.extensionLabels`. */
+      readonly extensionLabels?: readonly string[];
       /**
        * The digest of the spec's image. Set if the image is in the cluster's image store and the caller is allowed to
        * use it.
@@ -63,6 +65,8 @@ export type CoreCommand =
       readonly overwrite?: boolean;
       /** Runs a job again even if its spec is unchanged. */
       readonly rerunsJob?: boolean;
+      /** See `Service.extensionLabels`. */
+      readonly extensionLabels?: readonly string[];
       /** See `createService`. */
       readonly storedImage?: string;
       /**

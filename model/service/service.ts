@@ -93,6 +93,11 @@ export interface Service {
    * of rolled-back digests.
    */
   readonly follow?: FollowState;
+  /**
+   * The labels that came from parts of the compose file that `docker stack deploy` ignores, such as `x-skein`. Absent if
+   * the service was never deployed from a file, or only by an older manager.
+   */
+  readonly extensionLabels?: readonly string[];
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */

@@ -23,6 +23,7 @@ import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import { getIgnoredPushedImageWarnings, pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
+import { keepExtensionLabels } from "./extension-labels.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
 
 export function serviceRoutes(): readonly ClusterRoute[] {
@@ -62,21 +63,36 @@ function matches(service: Service, filters: Filters): boolean {
 
 export async function handleCreateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const parsedSpec = parseSpec(call);
-  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(manager.random) } : parsedSpec;
-  validateServiceSpec(spec);
+  const namedSpec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(manager.random) } : parsedSpec;
+  validateServiceSpec(namedSpec);
+  // A concurrent deploy may have created the service, which this request then updates.
+  const existing = manager.view().serviceByName(namedSpec.Name);
+  const { spec, warnings, ...origin } = keepExtensionLabels(
+    manager.view(),
+    call,
+    namedSpec,
+    existing && getRequestedService(existing),
+  );
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
   const command = {
     kind: "createService",
     ...pinStoredImage(manager.view(), spec, undefined),
     ...auth,
+    ...origin,
     ...parseOverwrite(call),
   } as const;
-  return respondCreated(withSpecWarnings(manager, spec, await manager.submit(command, call.signal)));
+  return respondCreated(withSpecWarnings(manager, spec, await manager.submit(command, call.signal), warnings));
 }
 
-function withSpecWarnings(manager: ReadBackend, spec: ServiceSpec, result: CommandResult): CommandResult {
+function withSpecWarnings(
+  manager: ReadBackend,
+  spec: ServiceSpec,
+  result: CommandResult,
+  labelWarnings: readonly string[],
+): CommandResult {
   const warnings = [
+    ...labelWarnings,
     ...result.warnings,
     ...getIgnoredPushedImageWarnings(manager.view(), spec),
     ...features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
@@ -94,12 +110,17 @@ export async function handleUpdateService(manager: ManagerBackend, call: Call): 
   const version = parseObjectVersion(call.query, "service");
   const registryAuthFrom = parseEnumParameter(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
   const rollback = parseEnumParameter(call.query, "rollback", ["none", "previous"]) === "previous";
-  const spec = parseSpec(call);
+  const sentSpec = parseSpec(call);
   // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
-  if (!rollback) validateServiceSpec(spec);
+  if (!rollback) validateServiceSpec(sentSpec);
   const registryAuth = parseRegistryAuth(call);
   const service = getRequestedService(findService(manager.view(), call.params["id"] ?? ""));
   const { id, meta, spec: before, updateStatus } = service;
+  const {
+    spec,
+    warnings: labelWarnings,
+    ...origin
+  } = rollback ? { spec: sentSpec, warnings: [] } : keepExtensionLabels(manager.view(), call, sentSpec, service);
   const updateResult = await manager.submit(
     {
       kind: "updateService",
@@ -107,6 +128,7 @@ export async function handleUpdateService(manager: ManagerBackend, call: Call): 
       version,
       ...(rollback ? { spec } : pinStoredImage(manager.view(), spec, service)),
       ...(registryAuth !== undefined && { registryAuth }),
+      ...origin,
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: shouldRerunJob(call) }),
@@ -124,6 +146,7 @@ export async function handleUpdateService(manager: ManagerBackend, call: Call): 
     manager,
     now === undefined ? spec : getRequestedService(now).spec,
     updateResult,
+    labelWarnings,
   );
   // The update is a no-op if the version or the spec is unchanged. The spec must be checked too, because rerunning a
   // job creates a new version with the same spec.

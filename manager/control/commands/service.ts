@@ -22,6 +22,7 @@ import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, removeService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
+import { recordExtensionLabels } from "../service/stack.ts";
 import { restartService, stopService } from "../service/stop.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -34,7 +35,9 @@ export const serviceCommands = {
     audit: { table: "service", action: "service create", getDetails: describeRequestedSpec },
     apply: (draft, command, context) => {
       shareImage(draft, command, context);
-      return createService(draft, command, context);
+      const result = createService(draft, command, context);
+      recordExtensionLabels(draft, result.id, command.extensionLabels);
+      return result;
     },
   },
   updateService: {
@@ -47,7 +50,9 @@ export const serviceCommands = {
     },
     apply: (draft, command, context) => {
       shareImage(draft, command, context);
-      return updateService(draft, command, context);
+      const result = updateService(draft, command, context);
+      recordExtensionLabels(draft, command.id, command.extensionLabels);
+      return result;
     },
   },
   removeService: {

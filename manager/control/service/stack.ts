@@ -1,8 +1,11 @@
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { isServiceLabel } from "../../../model/labels/registry.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
+import { isComposeSpec } from "../../../model/service/compose-origin.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /*
@@ -10,12 +13,6 @@ import type { Draft } from "../../store/draft.ts";
  * from the compose file. Two deploys of the same stack may run concurrently. A deploy must not fail just because the
  * other deploy made a change first.
  */
-
-/**
- * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
- * file.
- */
-const imageLabel = "com.docker.stack.image";
 
 interface NamedObject {
   readonly Name: string;
@@ -30,8 +27,7 @@ export function isSameStackObject(existing: NamedObject, requested: NamedObject)
 
 /**
  * Returns the spec if it comes from a compose file and targets a service of the same stack. A spec from a compose file
- * may overwrite concurrent changes, because the file defines the whole service. The origin is detected from the network
- * references: a compose file uses network names, whereas a spec that was read from the API contains IDs.
+ * may overwrite concurrent changes, because the file defines the whole service.
  */
 export function asComposeSpec(draft: Draft, service: Service, requested: ServiceSpec): ServiceSpec | undefined {
   const existing = getRequestedService(service).spec;
@@ -43,8 +39,23 @@ export function asComposeSpec(draft: Draft, service: Service, requested: Service
   return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: highestForceUpdate } };
 }
 
-/** Whether `stack deploy` has sent the spec. See `asComposeSpec`. */
-export function isFromComposeFile(draft: Draft, { Labels, TaskTemplate: { Networks = [] } }: ServiceSpec): boolean {
-  if (Labels[stackLabel] === undefined || Labels[imageLabel] === undefined) return false;
-  return Networks.length > 0 && Networks.every(({ Target }) => draft.get("network", Target) === undefined);
+/** Whether `stack deploy` has sent the spec. */
+export function isFromComposeFile(draft: Draft, spec: ServiceSpec): boolean {
+  return isComposeSpec(spec, (target) => draft.get("network", target) !== undefined);
+}
+
+/** Stores `Service.extensionLabels`. They can change while the spec stays the same, if a setting moves within the file. */
+export function recordExtensionLabels(
+  draft: Draft,
+  id: string | undefined,
+  extensionLabels: readonly string[] | undefined,
+): void {
+  const service = id === undefined ? undefined : draft.get("service", id);
+  if (service === undefined || extensionLabels === undefined) return;
+  const isUnchanged =
+    service.extensionLabels === undefined
+      ? // An unchanged deploy must not write a service that has no settings, only to add the field.
+        draft.before("service", service.id) === service && !Object.keys(service.spec.Labels).some(isServiceLabel)
+      : isSame(service.extensionLabels, extensionLabels);
+  if (!isUnchanged) draft.put("service", { ...service, extensionLabels });
 }

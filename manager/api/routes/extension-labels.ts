@@ -1,0 +1,81 @@
+import { getErrorMessage, invalid } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { skeinLabelPrefix } from "../../../model/labels/registry.ts";
+import { stoppedLabel } from "../../../model/labels/stopped.ts";
+import { switchLabel } from "../../../model/labels/takeover.ts";
+import { validateServiceSpec } from "../../../model/parse/service-check.ts";
+import { isComposeSpec } from "../../../model/service/compose-origin.ts";
+import { listRevisions } from "../../../model/service/revision.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Call } from "../call.ts";
+import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
+
+/*
+ * `docker stack deploy`, which Portainer and Ansible also run, ignores `x-skein`. Its spec therefore lacks the routes
+ * and backups that the file still has, and the managers add those labels again.
+ */
+
+export interface DeployedSpec {
+  readonly spec: ServiceSpec;
+  readonly warnings: readonly string[];
+  /** The new value of `Service.extensionLabels`. Absent if the request does not change that field. */
+  readonly extensionLabels?: readonly string[];
+}
+
+export function keepExtensionLabels(
+  view: View,
+  call: Call,
+  spec: ServiceSpec,
+  service: ConfiguredService | undefined,
+): DeployedSpec {
+  // The view hides a network of another stack, to which an admin may have attached the service.
+  const isNetworkId = (target: string): boolean =>
+    view.network(asId(target)) !== undefined ||
+    service?.spec.TaskTemplate.Networks?.some(({ Target }) => Target === target) === true;
+  if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [] };
+  const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
+  const declared = listDeclaredLabels(call, spec);
+  if (declared !== undefined) return { spec, warnings: [], extensionLabels: [...declared, ...omitted].sort() };
+  const kept = Object.entries(service?.spec.Labels ?? {}).filter(([label]) => omitted.includes(label));
+  if (kept.length === 0) return { spec, warnings: [], extensionLabels: omitted };
+  const merged = { ...spec, Labels: { ...spec.Labels, ...Object.fromEntries(kept) } };
+  const warning =
+    `service ${spec.Name} keeps the current values of ${kept.map(([label]) => label).join(", ")}, because this client ` +
+    "does not read x-skein. To change or remove these settings, use skein stack deploy, or docker service update --label-rm";
+  try {
+    validateServiceSpec(merged);
+  } catch (error) {
+    throw invalid(`${getErrorMessage(error)}: ${warning}`);
+  }
+  return { spec: merged, warnings: [warning], extensionLabels: omitted };
+}
+
+/**
+ * Returns the spec's extension labels, or undefined if the client does not read `x-skein`. The `skein` CLI and the
+ * dashboard are recognized by their idempotency key.
+ */
+function listDeclaredLabels(call: Call, spec: ServiceSpec): readonly string[] | undefined {
+  const plainLabels = call.query.get("deployLabels")?.split(",") ?? (hasIdempotencyKey(call) ? [] : undefined);
+  return plainLabels && listSettings(spec).filter((label) => !plainLabels.includes(label));
+}
+
+/** Returns the extension labels that the spec lacks. This includes older revisions, which a rollback can restore. */
+function listOmittedLabels(service: ConfiguredService, spec: ServiceSpec): readonly string[] {
+  const labels = new Set(listRevisions(service).flatMap((revision) => listSettings(revision.spec)));
+  // Older managers did not record the origin. Assume `x-skein`, unless the spec has other labels of the same feature.
+  const getFeature = (label: string): string | undefined => label.split(".")[1];
+  const features = new Set(listSettings(spec).map(getFeature));
+  return [...labels]
+    .filter((label) => spec.Labels[label] === undefined)
+    .filter((label) => service.extensionLabels?.includes(label) ?? !features.has(getFeature(label)))
+    .sort();
+}
+
+/** Leaves out the labels that record a temporary state, which any deploy ends. */
+function listSettings({ Labels }: ServiceSpec): readonly string[] {
+  return Object.keys(Labels).filter(
+    (label) => label.startsWith(skeinLabelPrefix) && label !== stoppedLabel && label !== switchLabel,
+  );
+}

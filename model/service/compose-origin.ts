@@ -1,0 +1,20 @@
+import { stackLabel } from "../labels/affinity.ts";
+import type { ServiceSpec } from "./spec.ts";
+
+/**
+ * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
+ * file.
+ */
+const imageLabel = "com.docker.stack.image";
+
+/**
+ * Whether `stack deploy` has sent the spec. A compose file uses network names, whereas a spec that was read from the API
+ * contains IDs.
+ */
+export function isComposeSpec(
+  { Labels, TaskTemplate: { Networks = [] } }: ServiceSpec,
+  isNetworkId: (target: string) => boolean,
+): boolean {
+  if (Labels[stackLabel] === undefined || Labels[imageLabel] === undefined) return false;
+  return Networks.length > 0 && !Networks.some(({ Target }) => isNetworkId(Target));
+}
