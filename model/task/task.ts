@@ -192,7 +192,8 @@ export type FilterName =
   | "imageStore"
   | "secretEnv"
   | "oneOffInput"
-  | "disk";
+  | "disk"
+  | "condition";
 
 /** Observed task states in lifecycle order. States only move forward. The numbers match Docker's swarmkit. */
 export const taskStates = {

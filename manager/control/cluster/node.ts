@@ -71,7 +71,10 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
     requireManagerNetworkSupport(draft, node);
     requireManagerRouteSupport(draft, node);
   }
-  draft.put("node", { ...node, spec: command.spec });
+  // A change of availability discards past failures, so that a repaired node can be used again at once.
+  const { recentDowns: _downs, startFailure: _failure, ...withoutFailures } = node;
+  const kept = command.spec.Availability === node.spec.Availability ? node : withoutFailures;
+  draft.put("node", { ...kept, spec: command.spec });
   return done;
 }
 
