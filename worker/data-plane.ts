@@ -1,6 +1,7 @@
 import type { ContainerNetworking } from "../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../model/network/doctor.ts";
 import type { NodeEncryption } from "../model/network/encryption.ts";
+import type { NodeDescription } from "../model/node/node.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
@@ -32,6 +33,8 @@ export interface DataPlane {
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
+  /** Calls the listener when the list of unreachable or lossy peers changes. */
+  onPeerHealth?(listener: (health: Pick<NodeDescription, "unreachablePeers" | "lossyPeers">) => void): void;
   /**
    * Registers a listener for the ingress proxy's backends on unresponsive nodes. The listener receives the mesh
    * addresses of these backends whenever they may have changed.
