@@ -23,16 +23,18 @@ import { relocateWaitingTasks } from "./place/volume-affinity.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
 import { noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
-import { createDisruptionBudget, type DisruptionBudget } from "./reconcile/disruption-budget.ts";
+import { createDisruptionBudget } from "./reconcile/disruption-budget.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
 import { expireHolds, getNextHoldExpiry } from "./reconcile/hold.ts";
 import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
+import type { ReconcileContext } from "./reconcile/loss.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
+import { trackStartFailures } from "./track-start-failures.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
 /**
@@ -64,6 +66,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const clusterIndex = cache.begin(draft);
   const errors = new PlanErrors();
   trackVolumes(draft, options.now, errors);
+  trackStartFailures(draft, options.now, errors);
   const scope = getScope(draft, dirty, due, clusterIndex);
   const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
   if (scope.isAll) clusterIndex.invalidateSlots();
@@ -162,15 +165,16 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (relocatedCount === undefined) return unfinishedResult;
     if (relocatedCount > 0) continue;
     const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
-    const update = reconcileHeldUpdate(dirty.tasks, { service, view: draft, now: cycle.now, disruptionBudget });
+    const context = { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now, disruptionBudget };
+    const update = reconcileHeldUpdate(dirty.tasks, { ...context, service });
     if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;
     if (update.actions.length > 0) continue;
     const servingService = getServingService(service);
-    const result = reconcile(draft, servingService, dirty, { now: cycle.now, disruptionBudget });
+    const result = reconcile(draft, servingService, dirty, context);
     if (!applyActions(draft, servingService, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;
-    const moves = reconcileRebalance(service, { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now });
+    const moves = reconcileRebalance(service, context);
     if (!applyActions(draft, service, moves.actions, cycle)) return unfinishedResult;
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
@@ -192,7 +196,7 @@ function reconcile(
   draft: Draft,
   service: ConfiguredService,
   { tasks: allTasks, nodes, cleanSlots }: DirtySlots,
-  { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
+  context: Omit<ReconcileContext, "service">,
 ): ReconcileResult {
   if (service.removedAt !== undefined) return { actions: setDesiredStates(allTasks, "remove"), wakeAt: never };
   // A new service gets no replica tasks until its release command has succeeded.
@@ -200,7 +204,7 @@ function reconcile(
   const tasks = allTasks.every(isReplica) ? allTasks : allTasks.filter(isReplica);
   const specialResult = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
   if (specialResult !== undefined) return specialResult;
-  const input = { service, tasks, view: draft, now, disruptionBudget };
+  const input = { ...context, service, tasks };
   const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
     case "replicated":
@@ -288,6 +292,7 @@ function getScope(
   for (const trait of nodes.size > 0 ? (["everywhere", "balanced"] as const) : []) {
     for (const service of draft.find("service", "trait", trait)) services.add(service.id);
   }
+  if (nodes.size > 0) for (const id of clusterIndex.colocatedServices.keys()) services.add(id);
   for (const id of nodes) for (const task of draft.tasksOfNode(id)) services.add(task.serviceId);
   return { services: [...services].sort(), nodes: [...nodes].sort(), isAll: false };
 }

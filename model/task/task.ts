@@ -81,6 +81,11 @@ export interface Task {
    */
   readonly crowded?: boolean;
   /**
+   * Set if the task was placed on the node that had all other replicas. Only a service with such a task is spread again
+   * by default, so an upgrade from a version without this field moves nothing.
+   */
+  readonly colocated?: boolean;
+  /**
    * Set if the managers stopped the task while its desired state was still `ready`. The task was never allowed to
    * start, so it is not running, regardless of what its node reports.
    */
@@ -108,6 +113,10 @@ export interface TaskRestart {
   /** 1 for the first restart. */
   readonly attempt: number;
   readonly error: string;
+  /** The nodes that failed to start the previous attempts, and were left for another node without a backoff. */
+  readonly failedOn?: readonly NodeId[];
+  /** Set after a failed start if the slot has started a container with the same spec before. */
+  readonly hasRun?: boolean;
 }
 
 export interface NetworkAttachment {

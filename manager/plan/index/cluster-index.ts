@@ -4,7 +4,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isAssigned, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
+import { isAssigned, isLive, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { holdsResources } from "../../../scheduler/load.ts";
@@ -34,6 +34,8 @@ export class ClusterIndex {
   readonly affinities = new AffinityIndex();
   /** For each overcommitted node, the number of tasks that no longer fit on it (marked `crowded`). */
   readonly overcommittedNodes = new Map<NodeId, number>();
+  /** For each service, the number of live tasks that are marked `colocated`. */
+  readonly colocatedServices = new Map<ServiceId, number>();
   readonly missingVirtualIps = new MissingVirtualIps();
   /** True if an address may have been freed since the last failed allocation. */
   mayHaveFreeAddress = true;
@@ -217,6 +219,7 @@ export class ClusterIndex {
 
   #countTask(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.add(task);
+    if (task.colocated === true && isLive(task)) addToCount(this.colocatedServices, task.serviceId, 1);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.add(task.nodeId, task));
     if (task.crowded === true) addToCount(this.overcommittedNodes, task.nodeId, 1);
@@ -225,6 +228,7 @@ export class ClusterIndex {
 
   #uncountTask(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.remove(task);
+    if (task.colocated === true && isLive(task)) addToCount(this.colocatedServices, task.serviceId, -1);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.remove(task.nodeId, task));
     if (task.crowded === true) addToCount(this.overcommittedNodes, task.nodeId, -1);

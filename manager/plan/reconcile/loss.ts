@@ -6,6 +6,7 @@ import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
+import type { ClusterIndex } from "../index/cluster-index.ts";
 import type { Slot } from "../index/slot.ts";
 import { isPinnedByVolumes, isWaitingForVolumeNode } from "../place/volume-affinity.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
@@ -17,6 +18,7 @@ import { isOutdated } from "./outdated.ts";
 export interface ReconcileContext {
   readonly service: ConfiguredService;
   readonly view: View;
+  readonly clusterIndex: ClusterIndex;
   readonly now: Instant;
   readonly disruptionBudget: DisruptionBudget;
 }

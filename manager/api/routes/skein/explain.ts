@@ -38,7 +38,8 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
     Nodes,
   };
   const additions = features.map(({ explain }) => explain?.(manager.view(), service, manager.now()));
-  return json(200, Object.assign(explanation, ...additions));
+  const Warnings = [explanation, ...additions].flatMap((fields) => fields?.Warnings ?? []);
+  return json(200, Object.assign(explanation, ...additions, Warnings.length > 0 ? { Warnings } : {}));
 }
 
 function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodePlacementResult): answer.NodeEligibility {
