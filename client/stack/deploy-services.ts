@@ -26,6 +26,7 @@ import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { withTag } from "../text/image.ts";
 import { withAuthDependencies } from "./forward-auth.ts";
+import { getOriginQuery } from "./origin-query.ts";
 import { removeIfExists } from "./remove.ts";
 import { requireFirstSteps, withHandoverDependencies } from "./route-handover.ts";
 import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
@@ -206,8 +207,8 @@ async function deployService(
 ): Promise<WaitTarget> {
   const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
-  const deployLabels = compose.services?.[spec.Name.slice(stack.length + 1)]?.deploy?.labels ?? {};
-  const update = { stack, spec, auth, resolve, hasWaited, builtImages, deployLabels };
+  const originQuery = getOriginQuery(compose, spec.Name.slice(stack.length + 1));
+  const update = { stack, spec, auth, resolve, hasWaited, builtImages, originQuery };
   if (before !== undefined) return updateService(context, before, update);
   try {
     return { id: await createService(context, update) };
@@ -235,24 +236,13 @@ function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string
   return hasWaited ? { overwrite: "false" } : {};
 }
 
-/** Keeps the URL well below the server's limit for the size of the headers. */
-const listedLabelsMax = 80;
-
-/** Lists the settings that a later `docker stack deploy` can read, and may therefore remove. It keeps all other settings. */
-function getLabelsQuery({ deployLabels }: ServiceUpdate): Readonly<Record<string, string>> {
-  const labels = Object.keys(deployLabels)
-    .filter((label) => label.startsWith("skein."))
-    .slice(0, listedLabelsMax);
-  return labels.length === 0 ? {} : { deployLabels: labels.join() };
-}
-
 async function createService(context: ClientContext, update: ServiceUpdate): Promise<string> {
   const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Creating service ${spec.Name}`);
   const body = await prepareSpec(context, undefined, update);
   const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", {
-    query: { ...getOverwriteQuery(update), ...getLabelsQuery(update) },
+    query: { ...getOverwriteQuery(update), ...update.originQuery },
     body,
     headers: auth === undefined ? {} : { "x-registry-auth": auth },
   });
@@ -262,8 +252,7 @@ async function createService(context: ClientContext, update: ServiceUpdate): Pro
 
 interface ServiceUpdate {
   readonly stack: string;
-  /** The labels that the file sets under `deploy.labels`. */
-  readonly deployLabels: Readonly<Record<string, string>>;
+  readonly originQuery: Readonly<Record<string, string>>;
   readonly hasWaited: boolean;
   readonly spec: ServiceSpec;
   readonly auth: string | undefined;
@@ -278,7 +267,7 @@ async function updateService(context: ClientContext, before: Service, update: Se
   const body = await prepareSpec(context, before, update);
   try {
     const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
-    const query = { ...getOverwriteQuery(update), ...getLabelsQuery(update), ...(rerun !== undefined && { rerun }) };
+    const query = { ...getOverwriteQuery(update), ...update.originQuery, ...(rerun !== undefined && { rerun }) };
     const updateResult = await sendSpec(api, before, body, { auth, query });
     for (const warning of updateResult.warnings) terminal.warn(`${warning}\n`);
     return {

@@ -28,15 +28,19 @@ beforeEach(() => {
   create("staging_db", ["shared"]);
 });
 
-function create(Name: string, networks: string[], { labels = {}, Hostname = "", ...rest } = {}): void {
+function create(Name: string, networks: string[], { composeFile = undefined, Hostname = "", ...rest } = {}): void {
   const [stack, key] = Name.split("_");
   const TaskTemplate = {
     ContainerSpec: { Image: "busybox", Hostname },
     Networks: networks.map((Target) => ({ Target, Aliases: [key] })),
     Placement: { Constraints: [`node.hostname==${key === "web" ? "m1" : "w1"}`] },
   };
-  const Labels = { "com.docker.stack.namespace": stack, ...labels };
-  script.world.mustRun({ kind: "createService", spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }) });
+  const Labels = { "com.docker.stack.namespace": stack };
+  script.world.mustRun({
+    kind: "createService",
+    composeFile,
+    spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }),
+  });
   script.run("work");
 }
 
@@ -76,8 +80,8 @@ test("does not fall back to another stack when the service shares no network wit
   expect([resolve("db"), resolve("tasks.db")]).toEqual([undefined, undefined]);
 });
 
-test("reserves the name of a dependency that is not deployed", () => {
-  create("prod_api", ["front"], { labels: { "com.docker.compose.depends_on": "db" } });
+test("reserves the name of a service that is in the file, but is not deployed", () => {
+  create("prod_api", ["front"], { composeFile: { extensionLabels: [], names: ["api", "db"] } });
   expect(resolve("db")).toBeUndefined();
 });
 

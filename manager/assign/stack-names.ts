@@ -1,7 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { dependsOnLabel } from "../../model/labels/stack.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
@@ -48,7 +47,6 @@ function getDefinedNames(service: Service): readonly string[] {
   return names;
 }
 
-/** Includes the service's dependencies, because the compose file defines them even while they are not deployed. */
 function listDefinedNames(service: Service): readonly string[] {
   const { spec } = getServingService(service);
   if (spec.Labels[stackLabel] === undefined) return [];
@@ -57,7 +55,7 @@ function listDefinedNames(service: Service): readonly string[] {
   const names = [
     ...getNetworks({ spec }).flatMap(({ Aliases = [] }) => Aliases),
     ...Array.from({ length: slots }, (_, index) => Hostname.replace(slotTemplate, `${index + 1}`)),
-    ...(spec.Labels[dependsOnLabel]?.split(",") ?? []),
+    ...(service.composeFile?.names ?? []),
   ];
   return [...new Set(names.filter((name) => /^[\w.-]+$/.test(name)).map((name) => name.toLowerCase()))];
 }

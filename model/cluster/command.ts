@@ -1,6 +1,7 @@
 import type { ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
+import type { ComposeOrigin } from "../service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
@@ -45,8 +46,7 @@ export type CoreCommand =
       readonly spec: ServiceSpec;
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
-      /** See `Service.extensionLabels`. */
-      readonly extensionLabels?: readonly string[];
+      readonly composeFile?: ComposeOrigin;
       /**
        * The digest of the spec's image. Set if the image is in the cluster's image store and the caller is allowed to
        * use it.
@@ -65,8 +65,7 @@ export type CoreCommand =
       readonly overwrite?: boolean;
       /** Runs a job again even if its spec is unchanged. */
       readonly rerunsJob?: boolean;
-      /** See `Service.extensionLabels`. */
-      readonly extensionLabels?: readonly string[];
+      readonly composeFile?: ComposeOrigin;
       /** See `createService`. */
       readonly storedImage?: string;
       /**

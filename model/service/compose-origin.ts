@@ -1,6 +1,14 @@
 import { stackLabel } from "../labels/affinity.ts";
 import type { ServiceSpec } from "./spec.ts";
 
+/** The facts about a service's compose file that its spec does not contain. */
+export interface ComposeOrigin {
+  /** The labels that came from parts of the file that `docker stack deploy` ignores, such as `x-skein`. */
+  readonly extensionLabels: readonly string[];
+  /** The DNS names of all services in the file. They are reserved for the stack even while a service does not exist. */
+  readonly names?: readonly string[];
+}
+
 /**
  * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
  * file.

@@ -6,6 +6,7 @@ import type { UpdateHold } from "../release/hold.ts";
 import type { StandaloneState } from "../task/standalone.ts";
 import type { VolumeMove } from "../volume/move.ts";
 import type { Failover } from "../volume/standby.ts";
+import type { ComposeOrigin } from "./compose-origin.ts";
 import type { FollowState } from "./follow.ts";
 import type { SlotHold } from "./hold.ts";
 import type { JobRuns } from "./job-run.ts";
@@ -93,11 +94,8 @@ export interface Service {
    * of rolled-back digests.
    */
   readonly follow?: FollowState;
-  /**
-   * The labels that came from parts of the compose file that `docker stack deploy` ignores, such as `x-skein`. Absent if
-   * the service was never deployed from a file, or only by an older manager.
-   */
-  readonly extensionLabels?: readonly string[];
+  /** Absent if the service was never deployed from a compose file, or only by an older manager. */
+  readonly composeFile?: ComposeOrigin;
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */

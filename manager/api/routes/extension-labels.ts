@@ -5,7 +5,7 @@ import { skeinLabelPrefix } from "../../../model/labels/registry.ts";
 import { stoppedLabel } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
-import { isComposeSpec } from "../../../model/service/compose-origin.ts";
+import { type ComposeOrigin, isComposeSpec } from "../../../model/service/compose-origin.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
@@ -20,8 +20,8 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 export interface DeployedSpec {
   readonly spec: ServiceSpec;
   readonly warnings: readonly string[];
-  /** The new value of `Service.extensionLabels`. Absent if the request does not change that field. */
-  readonly extensionLabels?: readonly string[];
+  /** Absent if the spec does not come from a compose file. */
+  readonly composeFile?: ComposeOrigin;
 }
 
 export function keepExtensionLabels(
@@ -37,9 +37,14 @@ export function keepExtensionLabels(
   if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [] };
   const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
   const declared = listDeclaredLabels(call, spec);
-  if (declared !== undefined) return { spec, warnings: [], extensionLabels: [...declared, ...omitted].sort() };
+  if (declared !== undefined) {
+    const names = call.query.get("stackNames")?.split(",");
+    const extensionLabels = [...declared, ...omitted].sort();
+    return { spec, warnings: [], composeFile: { extensionLabels, ...(names && { names }) } };
+  }
+  const composeFile = { extensionLabels: omitted };
   const kept = Object.entries(service?.spec.Labels ?? {}).filter(([label]) => omitted.includes(label));
-  if (kept.length === 0) return { spec, warnings: [], extensionLabels: omitted };
+  if (kept.length === 0) return { spec, warnings: [], composeFile };
   const merged = { ...spec, Labels: { ...spec.Labels, ...Object.fromEntries(kept) } };
   const warning =
     `service ${spec.Name} keeps the current values of ${kept.map(([label]) => label).join(", ")}, because this client ` +
@@ -49,7 +54,7 @@ export function keepExtensionLabels(
   } catch (error) {
     throw invalid(`${getErrorMessage(error)}: ${warning}`);
   }
-  return { spec: merged, warnings: [warning], extensionLabels: omitted };
+  return { spec: merged, warnings: [warning], composeFile };
 }
 
 /**
@@ -69,7 +74,7 @@ function listOmittedLabels(service: ConfiguredService, spec: ServiceSpec): reado
   const features = new Set(listSettings(spec).map(getFeature));
   return [...labels]
     .filter((label) => spec.Labels[label] === undefined)
-    .filter((label) => service.extensionLabels?.includes(label) ?? !features.has(getFeature(label)))
+    .filter((label) => service.composeFile?.extensionLabels.includes(label) ?? !features.has(getFeature(label)))
     .sort();
 }
 

@@ -22,7 +22,7 @@ import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, removeService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
-import { recordExtensionLabels } from "../service/stack.ts";
+import { recordComposeOrigin } from "../service/stack.ts";
 import { restartService, stopService } from "../service/stop.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -36,7 +36,7 @@ export const serviceCommands = {
     apply: (draft, command, context) => {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
-      recordExtensionLabels(draft, result.id, command.extensionLabels);
+      recordComposeOrigin(draft, result.id, command.composeFile);
       return result;
     },
   },
@@ -51,7 +51,7 @@ export const serviceCommands = {
     apply: (draft, command, context) => {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
-      recordExtensionLabels(draft, command.id, command.extensionLabels);
+      recordComposeOrigin(draft, command.id, command.composeFile);
       return result;
     },
   },

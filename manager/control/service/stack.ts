@@ -2,7 +2,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isServiceLabel } from "../../../model/labels/registry.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
-import { isComposeSpec } from "../../../model/service/compose-origin.ts";
+import { type ComposeOrigin, isComposeSpec } from "../../../model/service/compose-origin.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -44,18 +44,18 @@ export function isFromComposeFile(draft: Draft, spec: ServiceSpec): boolean {
   return isComposeSpec(spec, (target) => draft.get("network", target) !== undefined);
 }
 
-/** Stores `Service.extensionLabels`. They can change while the spec stays the same, if a setting moves within the file. */
-export function recordExtensionLabels(
+/** Stores `Service.composeFile`. It can change while the spec stays the same, if a setting moves within the file. */
+export function recordComposeOrigin(
   draft: Draft,
   id: string | undefined,
-  extensionLabels: readonly string[] | undefined,
+  composeFile: ComposeOrigin | undefined,
 ): void {
   const service = id === undefined ? undefined : draft.get("service", id);
-  if (service === undefined || extensionLabels === undefined) return;
+  if (service === undefined || composeFile === undefined) return;
   const isUnchanged =
-    service.extensionLabels === undefined
+    service.composeFile === undefined && composeFile.names === undefined
       ? // An unchanged deploy must not write a service that has no settings, only to add the field.
         draft.before("service", service.id) === service && !Object.keys(service.spec.Labels).some(isServiceLabel)
-      : isSame(service.extensionLabels, extensionLabels);
-  if (!isUnchanged) draft.put("service", { ...service, extensionLabels });
+      : isSame(service.composeFile, composeFile);
+  if (!isUnchanged) draft.put("service", { ...service, composeFile });
 }
