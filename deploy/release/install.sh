@@ -92,7 +92,7 @@ install_cli() {
   rm "$work/$archive"
   chmod 755 "$work"
   "$work/skein-cli/bin/skein" --version >/dev/null ||
-    fail "the bundled Node.js cannot run on this system. On Linux, it needs glibc 2.28 or later, and a --prefix that is not mounted with noexec. $npm_hint"
+    fail "the bundled Node.js cannot run on this system. On Linux, it needs glibc 2.28 or later, and a --prefix that is not mounted with noexec. On macOS, it needs version 13.5 or later. $npm_hint"
 
   # The link changes last and atomically, so an interrupted upgrade leaves a working CLI.
   installed=$work
@@ -168,7 +168,7 @@ install_server() {
   # systemd is not running while a machine image is built.
   if [ -d /run/systemd/system ]; then
     systemctl enable --quiet --now skeind.socket skeind.service docker.service ||
-      fail "the package is installed, but a service failed to start. See \`journalctl --unit docker --unit skeind\`"
+      fail "the package is installed, but a service failed to start. See \`journalctl --unit docker --unit skeind\`. On RHEL 10, Docker needs the package kernel-modules-extra"
     skein --host unix:///run/skein/skein.sock info >/dev/null ||
       fail "the package is installed, but skeind does not work. See \`journalctl --unit skeind\`"
   fi
