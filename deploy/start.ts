@@ -22,7 +22,7 @@ const size = { managers: 3, workers: 2, agents: true } as const;
 async function start(): Promise<void> {
   console.log("Skein: starting a five-node cluster with a demo stack on this machine\n");
   const steps = createStepPrinter(process.stdout);
-  await setUp(steps, [requirements.curl]);
+  await setUp(steps, [requirements.curl, requirements.docker]);
   const lab = new Lab(defaultLab);
   const images = await steps.step("demo images", buildDemoImages);
   await lab.up({ ...size, images, steps });

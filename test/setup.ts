@@ -1,11 +1,13 @@
+import { getErrorMessage } from "../base/error.ts";
 import { setUpDockerCli } from "../deploy/setup/docker-cli.ts";
 import { requirements } from "../deploy/setup/requirements.ts";
-import { setUp } from "../deploy/setup/setup.ts";
+import { installAvailable } from "../deploy/setup/setup.ts";
 import { createStepPrinter } from "../deploy/tools/steps.ts";
 
 /*
  * Installs the requirements of `npm test`: the lab's requirements, and the third-party tools that the tests use. The
- * argument `long` adds the requirements of `npm run test:long`.
+ * argument `long` adds the requirements of `npm run test:long`. A requirement that this user cannot install is no
+ * error, because the runner leaves out the tests that need it.
  */
 const { openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
 const forAll = [
@@ -19,6 +21,7 @@ const forAll = [
   wg,
   wireguard,
   tcpdump,
+  requirements.docker,
   requirements.age,
   requirements.restic,
   requirements.rsync,
@@ -34,6 +37,7 @@ const forDatabases = [requirements.postgresql, requirements.sqlite, requirements
 const forLong = process.argv.includes("long")
   ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ...forDatabases]
   : [];
-await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
-await setUpDockerCli();
-console.log("all requirements are installed");
+const missing = await installAvailable(createStepPrinter(process.stdout), [...forAll, ...forLong]);
+await setUpDockerCli().catch((error: unknown) => console.log(`To run all tests, ${getErrorMessage(error)}`));
+const names = missing.map(({ name }) => name).join(", ");
+console.log(missing.length === 0 ? "all packages are installed" : `not installed: ${names}`);

@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { docker } from "../../deploy/setup/docker-cli.ts";
+import { docker, hasRecordedDockerCli } from "../../deploy/setup/docker-cli.ts";
 import { skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
 import { getLoggingTaskId, type Row } from "./stub-state.ts";
@@ -95,7 +95,7 @@ describe("skein matches docker's recorded output", () => {
   });
 });
 
-describe.runIf(existsSync(docker))("docker still matches the recorded output", () => {
+describe.runIf(await hasRecordedDockerCli())("docker still matches the recorded output", () => {
   test.each(lines)("%s", async (line) => {
     const stdout = (await runDocker(splitArguments(line))).replaceAll("docker swarm", "skein swarm");
     if (process.env["REWRITE"] === "1") {

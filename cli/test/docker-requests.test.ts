@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { docker } from "../../deploy/setup/docker-cli.ts";
+import { docker, hasRecordedDockerCli } from "../../deploy/setup/docker-cli.ts";
 import { type Flags, parseFlags } from "../flag.ts";
 import { createFlags, updateFlags } from "../service/spec/flags.ts";
 import { type CommandLine, commandLines } from "./command-lines.ts";
@@ -11,12 +11,12 @@ import { type RecordedRequest, type Stub, startStub } from "./stub.ts";
 
 /*
  * docker-requests.json records the requests of docker 28.2.2 for each command line. Skein must send the same requests.
- * If the docker CLI is installed, the file is verified against it. Set REWRITE=1 to regenerate the file.
+ * If docker CLI 28 is installed, the file is verified against it. Set REWRITE=1 to regenerate the file.
  */
 
 const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
-const hasDocker = existsSync(docker);
+const hasDocker = await hasRecordedDockerCli();
 // The cast is safe, because this test writes the file.
 const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>;
 const environment = { FROM_SHELL: "shell", HOME: "/home/user" };

@@ -18,9 +18,7 @@ export async function unpackFromSuite(
   mkdirSync(cache, { recursive: true });
   const workDirectory = mkdtempSync(`${directory}.`);
   try {
-    const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-    const mirror = findDebianMirror(targets.stdout.split("\n"));
-    if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run 'apt-get update'");
+    const mirror = await findDebianMirror();
     const archives = `${workDirectory}/cache/archives`;
     for (const path of [`${workDirectory}/lists/partial`, `${archives}/partial`, `${workDirectory}/parts`])
       mkdirSync(path, { recursive: true });

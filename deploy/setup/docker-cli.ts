@@ -5,8 +5,10 @@ import { attempt } from "../tools/command.ts";
 import { downloadBinaries } from "./newer-engine.ts";
 import { findOnPath } from "./setup.ts";
 
-/** The tests compare Skein with recordings of this major version, and use flags that Debian 12's CLI lacks. */
-const minimumVersion = 28;
+/** Debian 13's version. The tests use flags that Debian 12's CLI lacks. */
+const minimumVersion = 26;
+/** The major version whose requests and output are recorded in cli/test/. */
+const recordedVersion = 28;
 
 /** Contains only `docker`, so it can come first on the PATH. */
 export const dockerCliDirectory = `${cacheDirectory}/docker-cli-${process.arch}`;
@@ -27,14 +29,24 @@ export async function setUpDockerCli(directory = dockerCliDirectory): Promise<vo
     return;
   }
   try {
-    await downloadBinaries(directory, "sid", ["docker-cli"]);
+    await downloadBinaries(directory, "trixie", ["docker-cli"]);
   } catch (error) {
     throw new Error(`install version ${minimumVersion} or later of the docker CLI: ${getErrorMessage(error)}`);
   }
 }
 
+/** Whether `docker` can verify the recordings. Other major versions send slightly different requests. */
+export async function hasRecordedDockerCli(path = docker): Promise<boolean> {
+  return (await readMajorVersion(path)) === recordedVersion;
+}
+
 async function isRecent(path: string): Promise<boolean> {
-  if (!existsSync(path)) return false;
+  return (await readMajorVersion(path)) >= minimumVersion;
+}
+
+/** Returns 0 if the path is not a docker CLI. */
+async function readMajorVersion(path: string): Promise<number> {
+  if (!existsSync(path)) return 0;
   const { stdout } = await attempt([path, "--version"]);
-  return Number(/^Docker version (\d+)/.exec(stdout)?.[1]) >= minimumVersion;
+  return Number(/^Docker version (\d+)/.exec(stdout)?.[1] ?? 0);
 }

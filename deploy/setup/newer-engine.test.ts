@@ -1,19 +1,43 @@
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { hash } from "node:crypto";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
-import { downloadNewerEngine, findDebianMirror } from "./newer-engine.ts";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { run } from "../tools/command.ts";
+import { downloadNewerEngine, findDebianMirror, formatAptSettings } from "./newer-engine.ts";
 
-test.each([
-  [["http://debian.example/debian-security/", "http://debian.example/debian/"], "http://debian.example/debian/"],
-  [["https://example.com/mirror/debian"], "https://example.com/mirror/debian"],
-  [
-    ["mirror+file:/etc/apt/mirrors/debian-security.list", "mirror+file:/etc/apt/mirrors/debian.list"],
-    "mirror+file:/etc/apt/mirrors/debian.list",
-  ],
-  [["http://ubuntu.example/ubuntu/", ""], undefined],
-])("selects the Debian mirror from the apt sources (sources %j, mirror %s)", (addresses, mirror) => {
-  expect(findDebianMirror(addresses)).toBe(mirror);
+describe.runIf(existsSync("/usr/bin/apt-get"))("with the real apt", () => {
+  /** Replaces apt's sources with local repositories, each given as [path, origin, label]. */
+  async function useSources(...repositories) {
+    const directory = mkdtempSync(join(tmpdir(), "skein-apt-"));
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      rmSync(directory, { recursive: true });
+    });
+    const packages = "Package: example\nVersion: 1\nArchitecture: all\n";
+    const checksums = `SHA256:\n ${hash("sha256", packages)} ${packages.length} Packages\n`;
+    for (const path of ["lists/partial", "cache", "parts"]) mkdirSync(`${directory}/${path}`, { recursive: true });
+    for (const [path, origin, label] of repositories) {
+      mkdirSync(`${directory}/${path}`);
+      writeFileSync(`${directory}/${path}/Packages`, packages);
+      writeFileSync(`${directory}/${path}/Release`, `Origin: ${origin}\nLabel: ${label}\n${checksums}`);
+      writeFileSync(`${directory}/sources.list`, `deb [trusted=yes] copy:${directory}/${path} ./\n`, { flag: "a" });
+    }
+    writeFileSync(`${directory}/apt.conf`, `${formatAptSettings(directory)}Dir::Etc::parts "${directory}/parts";\n`);
+    vi.stubEnv("APT_CONFIG", `${directory}/apt.conf`);
+    await run(["apt-get", "update"]);
+  }
+  const docker = ["debian", "Docker", "Docker CE"];
+
+  test("finds the Debian mirror after Docker's repository and the security repository", async () => {
+    await useSources(docker, ["security", "Debian", "Debian-Security"], ["mirror", "Debian", "Debian"]);
+    expect(await findDebianMirror()).toMatch(/\/mirror\/$/);
+  });
+
+  test("finds no Debian mirror on Ubuntu", async () => {
+    await useSources(docker, ["ubuntu", "Ubuntu", "Ubuntu"]);
+    await expect(findDebianMirror()).rejects.toThrow("use a Debian host");
+  });
 });
 
 test("reports apt's error and leaves no files when the download fails", async () => {

@@ -71,7 +71,7 @@ async function download(workDirectory: string, suite: DebianSuite, packages: rea
   for (const directory of ["lists/partial", "cache/archives/partial", "parts"]) {
     mkdirSync(`${workDirectory}/${directory}`, { recursive: true });
   }
-  writeFileSync(`${workDirectory}/sources.list`, `deb ${await detectMirror(suite)} ${suite} main\n`);
+  writeFileSync(`${workDirectory}/sources.list`, `deb ${await findDebianMirror()} ${suite} main\n`);
   writeFileSync(`${workDirectory}/apt.conf`, formatAptSettings(workDirectory));
   for (const args of [
     ["update", "--error-on=any"],
@@ -83,17 +83,16 @@ async function download(workDirectory: string, suite: DebianSuite, packages: rea
   }
 }
 
-/** Returns the Debian mirror that apt is configured to use on this machine. */
-async function detectMirror(suite: DebianSuite): Promise<string> {
-  const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-  const found = findDebianMirror(stdout.split("\n"));
-  if (found !== undefined) return found;
-  throw new Error(`failed to download Docker from Debian ${suite}: no Debian mirror is configured in apt`);
-}
-
-/** Returns the first URL of a main Debian mirror, skipping security and third-party repositories. */
-export function findDebianMirror(addresses: readonly string[]): string | undefined {
-  return addresses.find((address) => /\/debian(\.list)?\/?$/.test(address));
+/**
+ * Returns the main Debian mirror in apt's sources. The Release file identifies it, because the URL does not: Docker's
+ * repository also ends in /debian, and a mirror's URL can end in anything.
+ */
+export async function findDebianMirror(): Promise<string> {
+  const filters = ["Created-By: Packages", "Origin: Debian", "Label: Debian"];
+  const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", ...filters]);
+  const [mirror = ""] = stdout.split("\n");
+  if (mirror === "") throw new Error("apt has no Debian mirror: use a Debian host, and run 'apt-get update'");
+  return mirror;
 }
 
 /** Returns apt settings that override the host's settings. The host's other settings, such as proxies, still apply. */

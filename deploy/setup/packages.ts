@@ -30,12 +30,13 @@ const units = [
 
 /**
  * Installs Debian packages without starting or enabling their services. Fails if apt would have to remove an installed
- * package.
+ * package other than busybox.
  */
 export async function installPackages(names: readonly string[]): Promise<void> {
   const before = units.filter(unitExists);
   blockServiceStarts();
   try {
+    if (names.includes("busybox-static")) await replaceDynamicBusybox();
     await apt(["install", "--yes", "--no-install-recommends", "--no-remove", ...names], names);
   } finally {
     unblockServiceStarts();
@@ -64,7 +65,7 @@ async function fetchPackages(names: readonly string[], directory: string): Promi
 /** Runs apt-get. If the packages are unknown or the download fails, updates the package lists and retries. */
 async function apt(args: readonly string[], names: readonly string[]): Promise<void> {
   const command = ["apt-get", ...lockTimeoutArgs, ...args];
-  if (await areAllPackagesAvailable(names)) {
+  if ((await listCandidates(names)).length === names.length) {
     const first = await attempt(command, nonInteractiveOptions);
     if (first.code === 0) return;
   }
@@ -73,10 +74,29 @@ async function apt(args: readonly string[], names: readonly string[]): Promise<v
   if (secondAttempt.code !== 0) throw new CommandError(["apt-get", ...args], secondAttempt);
 }
 
-async function areAllPackagesAvailable(names: readonly string[]): Promise<boolean> {
+/** Returns the packages that apt's sources have. Updates the package lists first if a package is unknown. */
+export async function findAvailablePackages(names: readonly string[]): Promise<readonly string[]> {
+  if ((await listCandidates(names)).length === names.length) return names;
+  await run(["apt-get", ...lockTimeoutArgs, "update"], nonInteractiveOptions);
+  return await listCandidates(names);
+}
+
+async function listCandidates(names: readonly string[]): Promise<readonly string[]> {
   const { stdout } = await attempt(["apt-cache", "policy", ...names], nonInteractiveOptions);
-  const candidates = stdout.match(/^ {2}Candidate: (?!\(none\))/gm) ?? [];
-  return candidates.length === names.length;
+  const found: readonly string[] = stdout.match(/^\S+(?=:\n.*\n {2}Candidate: (?!\(none\)))/gm) ?? [];
+  return names.filter((name) => found.includes(name));
+}
+
+/**
+ * Debian's installer installs busybox, which conflicts with busybox-static. The static build provides the same package
+ * and commands, so it replaces busybox, unless apt would remove anything else.
+ */
+async function replaceDynamicBusybox(): Promise<void> {
+  const args = ["install", "--yes", "--no-install-recommends", "busybox-static"];
+  const { stdout } = await attempt(["apt-get", "--simulate", ...args], nonInteractiveOptions);
+  if (stdout.match(/(?<=^(?:Remv|Purg) )\S+/gm)?.join() !== "busybox") return;
+  console.log("Replacing the package busybox with busybox-static.");
+  await apt(args, ["busybox-static"]);
 }
 
 function blockServiceStarts(): void {

@@ -12,6 +12,7 @@ export interface Requirement {
 
 export const requirements = {
   dockerd: defineRequirement("dockerd", "the container engine", ["docker.io", "moby-engine", "docker", "docker"]),
+  docker: defineRequirement("docker", "the docker CLI", ["docker-cli", "docker-cli", "docker", "docker-cli"]),
   ip: defineRequirement("ip", "network namespaces and links", ["iproute2", "iproute", "iproute2", "iproute2"]),
   nft: defineRequirement("nft", "nftables rules", ["nftables", "nftables", "nftables", "nftables"]),
   iptables: defineRequirement("iptables", "the engine's iptables rules", [
@@ -65,7 +66,10 @@ export const requirements = {
     "openssl",
     "openssl",
   ]),
-  chromium: defineRequirement("chromium", "dashboard tests", ["chromium", "chromium", "chromium", "chromium"]),
+  chromium: {
+    ...defineRequirement("chromium", "dashboard tests", ["chromium", "chromium", "chromium", "chromium"]),
+    probe: ["sh", "-c", "command -v chromium || command -v chromium-browser || command -v google-chrome"],
+  },
   prometheus: defineRequirement("prometheus", "monitoring example tests", [
     "prometheus",
     "golang-github-prometheus",
@@ -154,6 +158,7 @@ export const requirements = {
 export interface HostInfo {
   readonly linux: boolean;
   readonly root: boolean;
+  readonly namespaces: boolean;
   readonly manager: PackageManager | undefined;
   readonly missing: readonly Requirement[];
 }
@@ -169,13 +174,20 @@ export type SetupPlan =
  * contains the command that the user must run.
  */
 export function planSetup(host: HostInfo): SetupPlan {
-  const { linux, root, manager, missing } = host;
+  const { linux, root, namespaces, manager, missing } = host;
   if (!linux) return failSetup(["The lab requires Linux, because its hosts are Linux namespaces."]);
+  if (root && !namespaces)
+    return failSetup([
+      "The lab requires network and mount namespaces, but `unshare --mount --net true` fails on this host.",
+      "Use a virtual machine, or a container that was started with --privileged.",
+    ]);
   if (missing.length === 0 && root) return { kind: "ready" };
   if (manager === "apt" && root) return { kind: "install", packages: getPackageNames(missing, manager) };
   const lines = missing.map((requirement) => `  ${requirement.name}: ${requirement.purpose}`);
   if (missing.length > 0) lines.unshift("Missing on this host:");
-  if (missing.length > 0) lines.push("", "To install, run:", `  ${formatInstallCommand(missing, manager, root)}`);
+  // Before Debian 13, and on Ubuntu, docker-cli does not exist, because docker.io contains the CLI.
+  const listed = missing.filter((item) => manager !== "apt" || item !== requirements.docker);
+  if (listed.length > 0) lines.push("", "To install, run:", `  ${formatInstallCommand(listed, manager, root)}`);
   if (!root && lines.length > 0) lines.push("");
   if (!root) lines.push("The lab creates network namespaces and starts engines. Run the command again as root (sudo).");
   return failSetup(lines);

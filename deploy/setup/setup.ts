@@ -3,7 +3,8 @@ import { cacheDirectory } from "../images/cache.ts";
 import { isRedisAvailable } from "../images/redis-files.ts";
 import { attempt } from "../tools/command.ts";
 import type { Steps } from "../tools/steps.ts";
-import { installPackages } from "./packages.ts";
+import { canCreateNamespace } from "./namespaces.ts";
+import { findAvailablePackages, installPackages } from "./packages.ts";
 import {
   getPackageNames,
   type HostInfo,
@@ -26,7 +27,11 @@ export async function setUp(steps: Steps, more: readonly Requirement[] = []): Pr
   const host = await inspectHost(more);
   const plan = planSetup(host);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
-  if (plan.kind === "install") await install(plan.packages, { more, steps });
+  if (plan.kind === "ready") return;
+  const missing = await installAvailable(steps, more);
+  if (missing.length === 0) return;
+  const names = missing.map(({ name }) => name).join(", ");
+  throw new SetupError(`apt's sources do not provide: ${names}. On Ubuntu, enable the universe component.`);
 }
 
 /** Throws SetupError if the lab cannot run on this machine. Installs nothing. */
@@ -41,18 +46,20 @@ export async function requireLabPrerequisites(): Promise<void> {
   );
 }
 
-async function install(
-  packages: readonly string[],
-  { more, steps }: { readonly more: readonly Requirement[]; readonly steps: Steps },
-): Promise<void> {
+/** As root, installs the missing packages that apt's sources have. Returns the requirements that are still missing. */
+export async function installAvailable(steps: Steps, more: readonly Requirement[]): Promise<readonly Requirement[]> {
+  const { root, manager, missing } = await inspectHost(more);
+  if (!root || manager !== "apt" || missing.length === 0) return missing;
+  // Only Debian 13 and later have docker-cli: elsewhere, docker.io contains the CLI. Ubuntu has no chromium package.
+  const packages = await findAvailablePackages(getPackageNames(missing, manager));
+  if (packages.length === 0) return missing;
   console.log(`Installing Debian packages: ${packages.join(", ")}. Their services will not be started or enabled.`);
   await steps.step("Debian packages", () => installPackages(packages));
-  const { missing } = await inspectHost(more);
-  if (missing.length === 0) return;
-  throw new SetupError(`Still missing after the installation: ${missing.map(({ name }) => name).join(", ")}`);
+  return (await inspectHost(more)).missing;
 }
 
-async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo> {
+/** Checks the requirements of the lab, and the additional requirements. */
+export async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo> {
   const manager = detectPackageManager();
   const { dockerd, ip, nft, iptables, nsenter, haproxy, redis } = requirements;
   const programs = [dockerd, ip, nft, iptables, nsenter, haproxy, ...more].map(checkRequirement);
@@ -60,12 +67,24 @@ async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo>
   // On hosts with apt, Redis does not have to be installed, because the Redis image is built from downloaded packages.
   if (manager !== "apt" && !isRedisAvailable(cacheDirectory)) found.push(redis);
   const missing = found.filter((requirement) => requirement !== undefined);
-  return { linux: process.platform === "linux", root: process.getuid?.() === 0, manager, missing };
+  return {
+    linux: process.platform === "linux",
+    root: process.getuid?.() === 0,
+    namespaces: canCreateNamespace("net"),
+    manager,
+    missing,
+  };
+}
+
+export async function findMissing(wanted: readonly Requirement[]): Promise<readonly Requirement[]> {
+  return (await Promise.all(wanted.map(checkRequirement))).filter((requirement) => requirement !== undefined);
 }
 
 async function checkRequirement(requirement: Requirement): Promise<Requirement | undefined> {
   const { name, probe } = requirement;
-  const isInstalled = probe === undefined ? (await findOnPath(name)) !== "" : (await attempt(probe)).code === 0;
+  // `env` turns a missing program into an exit code.
+  const isInstalled =
+    probe === undefined ? (await findOnPath(name)) !== "" : (await attempt(["env", ...probe])).code === 0;
   return isInstalled ? undefined : requirement;
 }
 

@@ -56,9 +56,7 @@ async function bootstrap(root: string, options: readonly string[]): Promise<void
   const partialDirectory = `${root}.part`;
   await rm(partialDirectory, { recursive: true, force: true });
   await mkdir(vmCache, { recursive: true });
-  const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-  const mirror = findDebianMirror(targets.stdout.split("\n"));
-  if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run 'apt-get update'");
+  const mirror = await findDebianMirror();
   const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partialDirectory, mirror];
   // Run in a mount namespace, so that an interrupted build does not leave mounts behind. Skip generating an initrd,
   // because the VMs boot with their own initramfs.
