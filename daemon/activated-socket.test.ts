@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { call } from "../deploy/tools/unix-http.ts";
+import { hasNetworkNamespaces } from "../test/runner/host.ts";
 import { getReadOnlySocketPath } from "../worker/docker-socket.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 
@@ -62,20 +63,17 @@ test.each([
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)(
-  "sends clients an error when a required command is missing on the host",
-  async () => {
-    const programs = mkdtempSync(join(directory, "programs-"));
-    for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
-      symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
-    }
-    await expectStartupError(
-      "",
-      { PATH: programs },
-      /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
-    );
-  },
-);
+test.runIf(hasNetworkNamespaces)("sends clients an error when a required command is missing on the host", async () => {
+  const programs = mkdtempSync(join(directory, "programs-"));
+  for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
+    symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
+  }
+  await expectStartupError(
+    "",
+    { PATH: programs },
+    /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
+  );
+});
 
 async function expectStartupError(
   _: string,

@@ -10,6 +10,8 @@ import { LayerReceiver } from "./local/layer-receiver.ts";
 import { Spool } from "./local/spool.ts";
 import { uploadLayers } from "./upload.ts";
 
+/* Tests the memory usage of an image push. */
+
 const megabyte = 2 ** 20;
 const layerMegabytes = 2_048;
 

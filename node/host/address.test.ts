@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
+import { hasNetworkNamespaces } from "../../test/runner/host.ts";
 import { type AddressRequest, chooseAddresses, withDefaultPort } from "./address.ts";
 
 const defaults = { advertise: "", dataPath: "", listen: "0.0.0.0:2377" };
@@ -65,7 +66,7 @@ test.each(["FD00:0::11", "[fd00::11]", "[fd00::11]:2377"])(
   },
 );
 
-describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporary IPv6 address", () => {
+describe.runIf(hasNetworkNamespaces)("on a host with a stable and a temporary IPv6 address", () => {
   /** Runs each request in a new network namespace, and returns its data path address or error. */
   function chooseInNamespace(command: string, requests: readonly Partial<AddressRequest>[]): readonly string[] {
     const setup = `ip link add eth0 type veth peer name veth0

@@ -4,11 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { run } from "../../overlay-net/io/command.ts";
+import { hasNetworkNamespaces } from "../../test/runner/host.ts";
 import { createLogger } from "../log.ts";
 import { checkHost } from "./check.ts";
 import { parseProbeOutput, probeScript } from "./requirements.ts";
-
-const isRoot = process.getuid?.() === 0;
 
 test("reports nothing when the host meets all requirements", () => {
   expect(parseProbeOutput("")).toEqual([]);
@@ -36,7 +35,7 @@ test("reports a missing kernel feature with the kernel version and config option
   ]);
 });
 
-describe.runIf(isRoot)("checkHost with stub commands", () => {
+describe.runIf(hasNetworkNamespaces)("checkHost with stub commands", () => {
   let directory: string;
   const lines: string[] = [];
   const log = createLogger({ level: "info", now: () => 0, print: (line) => lines.push(JSON.parse(line).message) });

@@ -3,13 +3,14 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { waitTimeoutMs } from "../../test/e2e/timeouts.ts";
+import { testsOtherVersions } from "../../test/runner/host.ts";
 import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-cluster.ts";
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 
 /*
- * Sends real packets between three hosts whose Docker Engines use Skein's network driver. Host w3 runs no task. Host w2
- * has nftables 0.9.8, so it uses no kernel feature newer than Linux 5.10. Each test builds on the previous tests. In
- * the last test, a node leaves the swarm.
+ * Sends real packets between three hosts whose Docker Engines use Skein's network driver. Host w3 runs no task. In the
+ * long tests, w2 has nftables 0.9.8, so it uses no kernel feature newer than Linux 5.10. Each test builds on the
+ * previous tests. In the last test, a node leaves the swarm.
  */
 
 const client = "10.99.0.250";
@@ -68,7 +69,7 @@ const lab = new Lab("ovlnet");
 let cluster: LabCluster;
 
 beforeAll(async () => {
-  cluster = await LabCluster.open(lab.name, { w2: await prepareOlderNftables() });
+  cluster = await LabCluster.open(lab.name, testsOtherVersions ? { w2: await prepareOlderNftables() } : {});
   await cluster.apply(base);
   // Start all containers at once, as a worker does, so that the Docker Engine calls the driver concurrently.
   await Promise.all(base.tasks.map((task) => cluster.startContainer(task.name, serve)));

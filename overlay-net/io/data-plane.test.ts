@@ -10,11 +10,11 @@ import { decode, encode } from "dns-packet";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/task/assignment.ts";
+import { hasNetworkNamespaces } from "../../test/runner/host.ts";
 import { createDataPlane } from "./data-plane.ts";
 import { AttachmentStore } from "./driver/attachment-store.ts";
 import { Sandboxes } from "./nft/sandboxes.ts";
 
-const isRoot = process.getuid?.() === 0;
 const directory = mkdtempSync(join(tmpdir(), "skein-dataplane-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -59,7 +59,7 @@ const items: readonly AssignmentItem[] = [
   },
 ];
 
-test.runIf(isRoot)("responds to DNS queries immediately after a restart", async () => {
+test.runIf(hasNetworkNamespaces)("responds to DNS queries immediately after a restart", async () => {
   await new AttachmentStore(directory).setSelf(self);
   // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
   writeFileSync(join(directory, "netns"), "");
@@ -75,7 +75,7 @@ test.runIf(isRoot)("responds to DNS queries immediately after a restart", async 
   }
 });
 
-test.runIf(isRoot)(
+test.runIf(hasNetworkNamespaces)(
   "forwards external queries from a container that is on both an internal network and a Docker Engine network",
   async () => {
     const stateDir = join(directory, "aside");

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { probeFailures } from "../../model/network/doctor.ts";
+import { hasNetworkNamespaces } from "../../test/runner/host.ts";
 import { getNextHop6 } from "../ipam/dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
-const isRoot = process.getuid?.() === 0;
 const pollOptions = { timeout: 60_000 };
 
 /** Listens on port 53 of all addresses, as dnsmasq does. Responds with bytes that are not a valid DNS message. */
@@ -12,7 +12,7 @@ const dnsServer = `
   const socket = require("dgram").createSocket("udp4").on("message", (_, from) => socket.send("host", from.port, from.address));
   socket.bind(53, () => require("net").createServer((stream) => stream.end("host")).listen(53, "0.0.0.0", () => console.log("up")))`;
 
-describe.runIf(isRoot).each([
+describe.runIf(hasNetworkNamespaces).each([
   { nftables: "the host's nftables", env: async () => ({}) },
   {
     nftables: "nftables 0.9.8, which uses no kernel features newer than Linux 5.10",
@@ -122,7 +122,7 @@ describe.runIf(isRoot).each([
   });
 });
 
-describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", () => {
+describe.runIf(hasNetworkNamespaces)("when node 2 advertises an address behind 1:1 NAT", () => {
   const publicAddress = "10.99.77.2";
   const peers = { 2: { dataPathAddress: publicAddress, sourceAddresses: ["10.99.2.2"] } };
   let cluster: NamespaceCluster;

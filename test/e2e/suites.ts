@@ -5,7 +5,9 @@ import {
   downloadContainerdEngine,
   downloadNewerEngine,
 } from "../../deploy/setup/newer-engine.ts";
-import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
+import { labNeeds, type Need } from "../runner/needs.ts";
+import type { Part } from "../runner/select.ts";
+import { type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import {
   clusterFiles,
   featureFiles,
@@ -17,10 +19,7 @@ import {
 } from "./files.ts";
 import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/previous-version.ts";
 
-/** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
-export interface Suite extends Step {
-  readonly files: readonly string[];
-}
+/* A suite is a list of end-to-end test files that run in sequence. Suites share no lab, so they can run in parallel. */
 
 const labPrefix = process.env["SKEIN_LAB"] ?? "e2e";
 const networkFiles = find("overlay-net/io/*.e2e.ts");
@@ -31,7 +30,7 @@ const isFirewallTest = (file: string): boolean => /\/firewalld?\.e2e\.ts$/.test(
  * The suites of `npm test`, in the order in which they start. Short suites come last, so that the parallel lanes finish
  * at about the same time.
  */
-export const suites: readonly Suite[] = [
+export const suites: readonly Part[] = [
   suite("cluster", "services, stacks and faults on the cluster of `npm start`", {
     config: "test/e2e/vitest.config.ts",
     files: clusterFiles,
@@ -69,7 +68,7 @@ export const suites: readonly Suite[] = [
  * The suites of `npm run test:long`. The `install` suite rebuilds `dist/skein`, so it runs after all suites that may
  * read that directory.
  */
-export const longSuites: readonly Suite[] = [
+export const longSuites: readonly Part[] = [
   suite("systemd", "the Debian package under systemd, wrong clocks, NAT", {
     config: "test/e2e/own-lab.config.ts",
     files: slowOwnLabFiles,
@@ -88,9 +87,11 @@ export const longSuites: readonly Suite[] = [
     config: "test/differential/vitest.config.ts",
     files: find("test/differential/*.e2e.ts"),
   }),
-  suite("firewalls", "the data plane with iptables, nftables and firewalld", {
+  suite("firewalls", "the data plane with iptables, firewalld and nftables 0.9.8", {
     config: "overlay-net/io/test/vitest.config.ts",
-    files: networkFiles.filter(isFirewallTest),
+    files: [...networkFiles.filter(isFirewallTest), "overlay-net/io/data-plane.e2e.ts"],
+    env: { SKEIN_LAB: `${labPrefix}fir`, OTHER_VERSIONS: "1" },
+    needs: ["Debian mirror"],
   }),
   suite("underlay", "IPv6 and MTUs between nodes", {
     config: "test/e2e/underlay.config.ts",
@@ -101,9 +102,15 @@ export const longSuites: readonly Suite[] = [
     files: find("test/e2e/upgrade/*.e2e.ts"),
     env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
   }),
+  suite("previous", "upgrade from version 0.2.0 (133b950) node by node, and downgrade", {
+    config: "test/e2e/upgrade.config.ts",
+    files: find("test/e2e/upgrade/*.e2e.ts"),
+    env: { SKEIN_LAB: `${labPrefix}pre`, SKEIN_FORMER: "133b950" },
+  }),
   suite("newer", "clusters on newer engines, with both image stores", {
     config: "test/e2e/newer.config.ts",
     files: find("test/e2e/newer-engine/*.e2e.ts"),
+    needs: ["Debian mirror"],
     download: () => downloadNewerEngine().then(downloadContainerdEngine),
   }),
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
@@ -118,10 +125,12 @@ const ownEngineSuite = "e2e:newer";
  * All other suites again, on Debian unstable's engine with the containerd image store. `npm run test:long` runs them.
  * SKEIN_LAB_ENGINE selects another engine.
  */
-export const newestEngineSuites: readonly Suite[] = [...suites, ...longSuites]
+export const newestEngineSuites: readonly Part[] = [...suites, ...longSuites]
   .filter(({ name }) => name !== ownEngineSuite)
   .map((original) => ({
     ...original,
+    stage: "newest labs",
+    needs: [...labNeeds, "Debian mirror"],
     name: original.name.replace("e2e:", "newest:"),
     what: `${original.what}, on the newest engine`,
     env: { SKEIN_LAB_ENGINE: process.env["SKEIN_LAB_ENGINE"] ?? containerdEngineDirectory, ...original.env },
@@ -135,42 +144,40 @@ export const newestEngineSuites: readonly Suite[] = [...suites, ...longSuites]
 const lanes = process.env["LANES"] === "1" ? 1 : 2;
 
 /** Builds the files that the suites share, and runs the suites. */
-export async function runSuites(chosen: readonly Suite[]): Promise<readonly Outcome[]> {
-  if (chosen.length === 0) return [];
+export async function runSuites(chosen: readonly Part[]): Promise<readonly Outcome[]> {
+  // A suite that cannot run on this host has no files left, and only reports the reason.
+  if (chosen.every(({ files }) => files.length === 0)) return await runSteps(chosen);
   const needsPackage = chosen.some(({ files }) => files.some((file) => packageFiles.includes(file)));
   const prepare: Step = {
     name: "e2e:prepare",
     what: needsPackage ? "demo images and the Debian package" : "demo images and the build",
     command: ["node", "test/e2e/prepare.ts", ...(needsPackage ? ["package"] : [])],
-    skipReason: needsRoot,
   };
   const shared = { SKEIN_E2E_PREPARED: "1", SKEIN_LAB_PRIORITY: "1" };
   const steps = chosen.map((item) => ({ ...item, env: { ...item.env, ...shared } }));
   return [...(await runSteps([prepare])), ...(await runSteps(steps, lanes))];
 }
 
-/** Returns the suite with only the given files. */
-export function withFiles(original: Suite, files: readonly string[]): Suite {
-  const command = original.command.filter((arg) => !original.files.includes(arg));
-  return { ...original, files, command: [...command, ...files] };
-}
-
 interface SuiteOptions {
   readonly config: string;
   readonly files: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Needs in addition to those of a lab. */
+  readonly needs?: readonly Need[];
   /** Downloads the external binaries that the suite needs. If the download fails, the suite is skipped. */
   readonly download?: () => Promise<unknown>;
 }
 
-function suite(name: string, what: string, { config, files, env, download }: SuiteOptions): Suite {
+function suite(name: string, what: string, { config, files, env, download, needs = [] }: SuiteOptions): Part {
   return {
     name: `e2e:${name}`,
     what,
     files,
-    command: ["vitest", "run", "--config", config, ...files],
+    command: ["vitest", "run", "--config", config],
+    stage: "labs",
+    needs: [...labNeeds, ...needs],
     env: env ?? { SKEIN_LAB: `${labPrefix}${name.slice(0, 3)}` },
-    skipReason: () => needsRoot() ?? tryDownload(download),
+    skipReason: () => tryDownload(download),
   };
 }
 
@@ -185,7 +192,7 @@ async function tryDownload(download: SuiteOptions["download"]): Promise<string |
 }
 
 /** Throws if an end-to-end file would never run, or if a suite lists a file that does not exist. */
-function checkAssignments(all: readonly Suite[]): void {
+function checkAssignments(all: readonly Part[]): void {
   const existing = new Set(globSync("**/*.e2e.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] }));
   const assigned = new Set(all.flatMap(({ files }) => files));
   const problems = [

@@ -1,5 +1,4 @@
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { dockerCliDirectory } from "../../deploy/setup/docker-cli.ts";
@@ -10,6 +9,10 @@ export interface Step {
   readonly name: string;
   readonly what: string;
   readonly command: readonly string[];
+  /** Test files, which are appended to the command. */
+  readonly files?: readonly string[];
+  /** Test files that cannot run on this host. */
+  readonly omittedFiles?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** Returns the reason why the step cannot run on this host, or undefined if it can. */
   readonly skipReason?: () => string | undefined | Promise<string | undefined>;
@@ -57,7 +60,7 @@ async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
 
 /** Resolves to the reason why the command failed, or to undefined if it succeeded. */
 function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean): Promise<string | undefined> {
-  const [program = "", ...args] = step.command;
+  const [program = "", ...args] = [...step.command, ...(step.files ?? [])];
   const child = spawn(program, args, {
     cwd: root,
     env: { NODE_COMPILE_CACHE: compileCache, ...env, PATH: `${dockerCliDirectory}:${env["PATH"]}`, ...step.env },
@@ -78,11 +81,4 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
       }, 2_000).unref();
     });
   });
-}
-
-/** The `skipReason` function for steps that need root and network namespaces. */
-export function needsRoot(): string | undefined {
-  if (process.platform !== "linux") return "requires Linux";
-  if (process.getuid?.() !== 0) return "requires root for network namespaces and Docker Engines: run it with sudo";
-  return existsSync("/proc/self/ns/net") ? undefined : "requires network namespace support in the kernel";
 }

@@ -9,21 +9,24 @@ function outcome(name: string, fields: Partial<Outcome> = {}): Outcome {
 
 const skips = [
   outcome("lint"),
+  outcome("", { step: { name: "proxy", what: "", command: [], omittedFiles: ["b.test.ts"] } }),
   outcome("unit", { files: [{ file: "a.test.ts", seconds: 1, skipped: ["needs root"] }] }),
   outcome("e2e", { kind: "not run", note: "needs Linux" }),
 ];
 
-test("outside CI, lists skipped tests and steps without failing the run", () => {
-  const { text, exitCode } = summarize(skips, { isCi: false, seconds: 60 });
-  expect(text).toContain("── skipped tests\na.test.ts > needs root\n");
-  expect(text).toMatch(/\n2 passed, 0 failed, 1 skipped$/);
+test("outside CI, reports all omissions in one line without failing the run", () => {
+  const { text, exitCode } = summarize(skips, { isCi: false, seconds: 60, lacks: ["root", "haproxy"] });
+  expect(text).toContain(
+    "\nLeft out: e2e; b.test.ts; 1 of the tests in a.test.ts. Missing on this host: root, haproxy.\n",
+  );
+  expect(text).toMatch(/\n3 passed, 0 failed, 1 skipped$/);
   expect(exitCode).toBe(0);
 });
 
 test("fails in CI when a test or a step is skipped", () => {
   const { text, exitCode } = summarize(skips, { isCi: true, seconds: 60 });
-  expect(text).toContain("\n1 passed, 2 failed, 0 skipped\n");
-  expect(text).toContain("── failures\na.test.ts > needs root\n");
+  expect(text).toContain("\n1 passed, 3 failed, 0 skipped\n");
+  expect(text).toMatch(/── failures\nb.test.ts\n.*a.test.ts > needs root\n/s);
   expect(text).toContain("not run: needs Linux");
   expect(exitCode).toBe(1);
 });

@@ -11,7 +11,8 @@ import { root } from "./step.ts";
  */
 type Project = "sync" | "component" | "integration" | "mocked" | "slow";
 
-const integration = /^(daemon|node|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
+const integration =
+  /^(daemon|node|deploy|raft|test|cli\/ssh|worker\/features\/backups)\/|(^|\/)io\/|docker-|ui\/test\/usage/;
 
 /** These files are too slow for `npm test`, which must also finish in time on a slow CI host. */
 const slowFiles: readonly string[] = [

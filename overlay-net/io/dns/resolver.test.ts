@@ -9,6 +9,7 @@ import fc from "fast-check";
 import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { FrameReader, frameMessage } from "../../dns/frames.ts";
 import type { Zone } from "../../dns/zone.ts";
 import { run } from "../command.ts";
@@ -19,7 +20,6 @@ import { Resolver } from "./resolver.ts";
  * nameserver is a mock.
  */
 
-const isRoot = process.getuid?.() === 0;
 const directory = mkdtempSync(join(tmpdir(), "skein-resolver-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -50,7 +50,7 @@ let server: Socket;
 let clients: (Socket | Stream)[];
 
 beforeEach(async () => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   clients = [];
   assigned = Promise.withResolvers();
   const resolvConf = join(directory, "resolv.conf");
@@ -61,12 +61,12 @@ beforeEach(async () => {
   server = await udp(upstream);
 });
 afterEach(async () => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   for (const client of clients) "destroy" in client ? client.destroy() : client.close();
   await resolver.close();
 });
 
-describe.runIf(isRoot)("name resolution", () => {
+describe.runIf(hasNetworkNamespaces)("name resolution", () => {
   test("forwards external queries only for tasks and the node itself", async () => {
     assigned.resolve(zone);
     const forwarded: string[] = [];
@@ -97,7 +97,7 @@ describe.runIf(isRoot)("name resolution", () => {
   });
 });
 
-describe.runIf(isRoot)("with an unresponsive nameserver", () => {
+describe.runIf(hasNetworkNamespaces)("with an unresponsive nameserver", () => {
   test("limits the number of concurrent queries per task", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
@@ -135,7 +135,7 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
   });
 });
 
-describe.runIf(isRoot)("over TCP", () => {
+describe.runIf(hasNetworkNamespaces)("over TCP", () => {
   test("stops reading from a client that does not read its responses", async () => {
     assigned.resolve(zone);
     const query = frameMessage(encodeQuery("tasks.web"));
@@ -184,7 +184,7 @@ describe.runIf(isRoot)("over TCP", () => {
   });
 });
 
-describe.runIf(isRoot)("malformed input", () => {
+describe.runIf(hasNetworkNamespaces)("malformed input", () => {
   test("keeps serving queries after arbitrary input over UDP or TCP", async () => {
     assigned.resolve(zone);
     const client = await udp(confined);

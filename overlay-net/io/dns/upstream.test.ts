@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { frameMessage } from "../../dns/frames.ts";
 import { parseQuery } from "../../dns/message.ts";
 import { NameserverHealth } from "../../dns/nameserver-order.ts";
 import { run } from "../command.ts";
 import { type DnsRequest, queryUpstream, type UpstreamOptions } from "./upstream.ts";
 
-const isRoot = process.getuid?.() === 0;
 const directory = mkdtempSync(join(tmpdir(), "skein-upstream-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -26,7 +26,7 @@ const mismatchedResponses = [
   message, // A query instead of a response.
 ];
 
-describe.runIf(isRoot)("in an isolated network namespace", () => {
+describe.runIf(hasNetworkNamespaces)("in an isolated network namespace", () => {
   test.each([
     ["gets no response from an unreachable nameserver", "true", "nameserver 127.0.0.1", [], "none"],
     ["queries an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
@@ -66,7 +66,7 @@ describe.runIf(isRoot)("in an isolated network namespace", () => {
   });
 });
 
-describe.runIf(isRoot)("with multiple nameservers", () => {
+describe.runIf(hasNetworkNamespaces)("with multiple nameservers", () => {
   test.each([
     ["refuses", 5],
     ["fails", 2],
@@ -111,49 +111,55 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
   });
 });
 
-test.runIf(isRoot)("resends a lost datagram", async () => {
+test.runIf(hasNetworkNamespaces)("resends a lost datagram", async () => {
   let count = 0;
   const socket = await nameserver("127.0.0.78", () => (++count === 2 ? response : undefined));
   expect(await sendQuery("127.0.0.78", "udp")).toEqual(response);
   socket.close();
 });
 
-test.runIf(isRoot)("falls back to UDP when a nameserver does not support TCP", async () => {
+test.runIf(hasNetworkNamespaces)("falls back to UDP when a nameserver does not support TCP", async () => {
   const socket = await nameserver("127.0.0.79", () => response);
   expect(await sendQuery("127.0.0.79", "tcp")).toEqual(response);
   socket.close();
 });
 
-test.runIf(isRoot)("ignores responses that do not match the query or come from another sender", async () => {
-  const [server, other] = [await listen("127.0.0.71"), await listen("127.0.0.72")];
-  server.on("message", (_, { port, address }: RemoteInfo) => {
-    other.send(response, port, address, () => {
-      for (const reply of [...mismatchedResponses, Buffer.concat([response, Buffer.from("own")])])
-        server.send(reply, port, address);
+test.runIf(hasNetworkNamespaces)(
+  "ignores responses that do not match the query or come from another sender",
+  async () => {
+    const [server, other] = [await listen("127.0.0.71"), await listen("127.0.0.72")];
+    server.on("message", (_, { port, address }: RemoteInfo) => {
+      other.send(response, port, address, () => {
+        for (const reply of [...mismatchedResponses, Buffer.concat([response, Buffer.from("own")])])
+          server.send(reply, port, address);
+      });
     });
-  });
-  expect(Buffer.from((await sendQuery("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(
-    Buffer.from("own"),
-  );
-  for (const socket of [server, other]) socket.close();
-});
+    expect(Buffer.from((await sendQuery("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(
+      Buffer.from("own"),
+    );
+    for (const socket of [server, other]) socket.close();
+  },
+);
 
-test.runIf(isRoot)("ignores TCP responses that do not match the query, however the stream is split", async () => {
-  const server = createServer({ noDelay: true }, (stream) => {
-    stream.on("close", () => server.close());
-    stream.once("data", () => {
-      for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
-        stream.write(Uint8Array.of(byte));
+test.runIf(hasNetworkNamespaces)(
+  "ignores TCP responses that do not match the query, however the stream is split",
+  async () => {
+    const server = createServer({ noDelay: true }, (stream) => {
+      stream.on("close", () => server.close());
+      stream.once("data", () => {
+        for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
+          stream.write(Uint8Array.of(byte));
+      });
     });
-  });
-  server.listen(53, "127.0.0.73");
-  await once(server, "listening");
-  const closed = once(server, "close");
-  expect(Buffer.from((await sendQuery("127.0.0.73", "tcp")) ?? [])).toEqual(response);
-  await closed;
-});
+    server.listen(53, "127.0.0.73");
+    await once(server, "listening");
+    const closed = once(server, "close");
+    expect(Buffer.from((await sendQuery("127.0.0.73", "tcp")) ?? [])).toEqual(response);
+    await closed;
+  },
+);
 
-test.runIf(isRoot).each(["udp", "tcp"] as const)(
+test.runIf(hasNetworkNamespaces).each(["udp", "tcp"] as const)(
   "stops waiting and closes its sockets when aborted (%s)",
   async (protocol) => {
     const silent = await listen("127.0.0.74");

@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { Agent } from "../test/agent-process.ts";
 import { Namespace } from "../test/namespace.ts";
 
@@ -15,7 +16,7 @@ const self = {
   dataPathPort: 4_789,
 };
 
-test.runIf(process.getuid?.() === 0)("waits a limited time for a new node to set up its data plane", async () => {
+test.runIf(hasNetworkNamespaces)("waits a limited time for a new node to set up its data plane", async () => {
   const node = await Namespace.create();
   onTestFinished(() => node.close());
   await node.sh(

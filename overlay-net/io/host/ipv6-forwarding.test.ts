@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { runInNamespace } from "../kernel/ffi.ts";
 import { Ipv6Forwarding, kernelHasIpv6 } from "./ipv6-forwarding.ts";
 
@@ -27,7 +28,7 @@ out.sendto(struct.pack("!B5xH8x", 134, ${seconds}), ("ff02::1", 0, 0, s.if_namet
   return defaultRoute();
 }
 
-describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", () => {
+describe.runIf(hasNetworkNamespaces && kernelHasIpv6())("IPv6 forwarding", () => {
   beforeEach(() => {
     for (const name of [host, router]) execFileSync("ip", ["netns", "add", name]);
   });

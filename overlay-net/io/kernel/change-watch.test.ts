@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { script } from "../../nft/script.ts";
 import { run } from "../command.ts";
 import { ChangeWatch } from "./change-watch.ts";
 import { NetworkStack } from "./network-stack.ts";
 
-const isRoot = process.getuid?.() === 0;
 const name = `skein-watch-${process.pid}`;
 const namespace = `/run/netns/${name}`;
 const none = { network: false, rules: false, anyRules: false };
@@ -14,7 +14,7 @@ let host: NetworkStack;
 let watch: ChangeWatch;
 
 beforeAll(async () => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   await run(["ip", "netns", "add", name]);
   await run(["ip", "-n", name, "link", "set", "lo", "up"]);
   host = new NetworkStack(namespace);
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   watch.close();
   await host.close();
   await run(["ip", "netns", "delete", name]);
@@ -34,7 +34,7 @@ async function changesAfter(line: string): Promise<unknown> {
   return watch.pollChanges();
 }
 
-test.runIf(isRoot)("reports only changes made by other processes", async () => {
+test.runIf(hasNetworkNamespaces)("reports only changes made by other processes", async () => {
   expect(await watch.pollChanges()).toEqual(ruleChange);
   expect(await watch.pollChanges()).toEqual(none);
   await host.nft(script`add table ip skein; add chain ip skein own`);
@@ -69,13 +69,13 @@ test.runIf(isRoot)("reports only changes made by other processes", async () => {
   expect(await watch.pollChanges()).toEqual(none);
 });
 
-test.runIf(isRoot)("ignores the creation and removal of container interfaces", async () => {
+test.runIf(hasNetworkNamespaces)("ignores the creation and removal of container interfaces", async () => {
   await watch.pollChanges();
   const line = "ip link add v1 type veth peer name v2; ip link set v1 up; ip link set v2 up; ip link delete v1";
   expect(await changesAfter(line)).toEqual(none);
 });
 
-test.runIf(isRoot)("watches iptables-legacy tables when they are in use", async () => {
+test.runIf(hasNetworkNamespaces)("watches iptables-legacy tables when they are in use", async () => {
   await watch.pollChanges();
   expect(await changesAfter("cat /proc/net/ip_tables_names")).toEqual(none);
   expect(await changesAfter("iptables-legacy -P FORWARD DROP")).toEqual(ruleChange);

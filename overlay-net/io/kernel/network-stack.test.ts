@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readlinkSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { observePeerTable } from "../../links/peer-table.ts";
 import { buildNatRules, diffNatRules } from "../../links/uplink.ts";
 import { script } from "../../nft/script.ts";
@@ -8,7 +9,6 @@ import { NetworkStack } from "./network-stack.ts";
 
 /* These tests use two network namespaces, and verify the results against the output of iproute2 and nft. */
 
-const isRoot = process.getuid?.() === 0;
 const names = ["a", "b"].map((end) => `skein-test-${process.pid}-${end}`);
 const [hostPath = "", overlayPath = ""] = names.map((name) => `/run/netns/${name}`);
 const runIn = (name: string | undefined, program: string, ...rest: string[]): string =>
@@ -17,19 +17,19 @@ const runIn = (name: string | undefined, program: string, ...rest: string[]): st
 let host: NetworkStack;
 let overlay: NetworkStack;
 beforeEach(() => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   for (const name of names) execFileSync("ip", ["netns", "add", name]);
   [host, overlay] = [new NetworkStack(hostPath), new NetworkStack(overlayPath)];
 });
 afterEach(async () => {
-  if (!isRoot) return;
+  if (!hasNetworkNamespaces) return;
   await Promise.all([host.close(), overlay.close()]);
   for (const name of names) execFileSync("ip", ["netns", "del", name]);
 });
 
 const mac = "02:42:0a:00:01:0b";
 
-test.runIf(isRoot)("creates a bridge with a port, peer entries and a VXLAN interface", async () => {
+test.runIf(hasNetworkNamespaces)("creates a bridge with a port, peer entries and a VXLAN interface", async () => {
   await overlay.change([
     { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },
     { do: "up", link: "br0" },
@@ -64,7 +64,7 @@ test.runIf(isRoot)("creates a bridge with a port, peer entries and a VXLAN inter
   expect(observePeerTable(await overlay.peers(), links)).toEqual(empty);
 });
 
-test.runIf(isRoot)("adds and removes routes and rules", async () => {
+test.runIf(hasNetworkNamespaces)("adds and removes routes and rules", async () => {
   const link = "skg1";
   const rule = { priority: 5_077, mark: 0x40000000, mask: 0xe0000000, table: 5_077 };
   await host.change([
@@ -93,7 +93,7 @@ test.runIf(isRoot)("adds and removes routes and rules", async () => {
   expect(await host.rules()).not.toContainEqual(expect.objectContaining({ priority: 5_077 }));
 });
 
-test.runIf(isRoot)("finds an interface that another process deleted and recreated", async () => {
+test.runIf(hasNetworkNamespaces)("finds an interface that another process deleted and recreated", async () => {
   const route = { do: "replaceRoute", to: "10.200.1.2/32", link: "skg1" } as const;
   for (const _ of ["first", "second"]) {
     runIn(names[0], "ip", "link", "add", "skg1", "up", "type", "veth", "peer", "name", "other");
@@ -104,7 +104,7 @@ test.runIf(isRoot)("finds an interface that another process deleted and recreate
   await expect(host.change([route])).rejects.toThrow("link skg1: ENODEV");
 });
 
-test.runIf(isRoot)("reports which change failed and why", async () => {
+test.runIf(hasNetworkNamespaces)("reports which change failed and why", async () => {
   await expect(
     host.change([
       { do: "addBlackhole", to: "10.0.0.0/8" },
@@ -116,39 +116,45 @@ test.runIf(isRoot)("reports which change failed and why", async () => {
   await expect(host.nft(script`chain nonsense`)).rejects.toThrow("nft: refused: Error: ");
 });
 
-test.runIf(isRoot)("updates nftables rules in place without leaving the process's namespace", async () => {
-  const [one, other] = [
-    { mesh: "10.200.1.2", address: "10.0.1.3" },
-    { mesh: "10.200.1.4", address: "10.0.1.5" },
-  ];
-  const before = readlinkSync("/proc/self/ns/net");
-  await overlay.nft(buildNatRules([one]));
-  await overlay.nft(diffNatRules([one], [other]));
-  expect(runIn(names[1], "nft", "list", "map", "ip", "skein", "inward")).toContain("{ 10.200.1.4 : 10.0.1.5 }");
-  expect(await overlay.hasTables(["ip skein"])).toBe(true);
-  expect(await overlay.hasTables(["ip skein", "netdev skein"])).toBe(false);
-  expect(await host.hasTables(["ip skein"])).toBe(false);
-  expect(readlinkSync("/proc/self/ns/net")).toBe(before);
-});
+test.runIf(hasNetworkNamespaces)(
+  "updates nftables rules in place without leaving the process's namespace",
+  async () => {
+    const [one, other] = [
+      { mesh: "10.200.1.2", address: "10.0.1.3" },
+      { mesh: "10.200.1.4", address: "10.0.1.5" },
+    ];
+    const before = readlinkSync("/proc/self/ns/net");
+    await overlay.nft(buildNatRules([one]));
+    await overlay.nft(diffNatRules([one], [other]));
+    expect(runIn(names[1], "nft", "list", "map", "ip", "skein", "inward")).toContain("{ 10.200.1.4 : 10.0.1.5 }");
+    expect(await overlay.hasTables(["ip skein"])).toBe(true);
+    expect(await overlay.hasTables(["ip skein", "netdev skein"])).toBe(false);
+    expect(await host.hasTables(["ip skein"])).toBe(false);
+    expect(readlinkSync("/proc/self/ns/net")).toBe(before);
+  },
+);
 
-test.runIf(isRoot)("drops DNS queries to a closed port silently, but still rejects other packets", async () => {
-  await host.change([
-    { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
-  ]);
-  await host.change([{ do: "up", link: "near" }]);
-  await host.change([{ do: "addAddress", link: "near", address: "10.0.1.10/24" }]);
-  await overlay.change([{ do: "up", link: "far" }]);
-  await overlay.change([{ do: "addAddress", link: "far", address: "10.0.1.1/24" }]);
-  await overlay.nft(buildNatRules([]));
-  const refused = `for (const port of [53, 54]) {
+test.runIf(hasNetworkNamespaces)(
+  "drops DNS queries to a closed port silently, but still rejects other packets",
+  async () => {
+    await host.change([
+      { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
+    ]);
+    await host.change([{ do: "up", link: "near" }]);
+    await host.change([{ do: "addAddress", link: "near", address: "10.0.1.10/24" }]);
+    await overlay.change([{ do: "up", link: "far" }]);
+    await overlay.change([{ do: "addAddress", link: "far", address: "10.0.1.1/24" }]);
+    await overlay.nft(buildNatRules([]));
+    const refused = `for (const port of [53, 54]) {
     const socket = require("dgram").createSocket("udp4");
     socket.on("error", () => { console.log(port); process.exit(); });
     socket.connect(port, "10.0.1.1", () => socket.send("x"));
   }`;
-  expect(runIn(names[0], "node", "-e", refused).trim()).toBe("54");
-});
+    expect(runIn(names[0], "node", "-e", refused).trim()).toBe("54");
+  },
+);
 
-test.runIf(isRoot)("lists and deletes a UDP flow", async () => {
+test.runIf(hasNetworkNamespaces)("lists and deletes a UDP flow", async () => {
   await overlay.change([{ do: "up", link: "lo" }]);
   const rules = [
     "table ip t {",
@@ -171,7 +177,7 @@ test.runIf(isRoot)("lists and deletes a UDP flow", async () => {
   await overlay.deleteFlow(flow); // The flow was already deleted.
 });
 
-test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and neighbours", async () => {
+test.runIf(hasNetworkNamespaces)("adds and removes IPv6 tunnels, addresses, routes, rules and neighbours", async () => {
   const link = "vx0";
   const vxlan = { vni: 4_097, local: "fd99::1", port: 4_789 };
   const rule = { priority: 5_077, mark: 1, mask: 1, table: 5_077, family: 6 } as const;
@@ -211,7 +217,7 @@ test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and 
   expect(shown()).not.toMatch(/ fd00:| fd99:|5077:\s/);
 });
 
-test.runIf(isRoot)("lists IPv6 UDP flows separately from IPv4 flows, and deletes them", async () => {
+test.runIf(hasNetworkNamespaces)("lists IPv6 UDP flows separately from IPv4 flows, and deletes them", async () => {
   await overlay.change([{ do: "up", link: "lo" }]);
   runIn(
     names[1],

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
 import { run } from "../../../deploy/tools/command.ts";
+import { hasNetworkNamespaces, testsOtherVersions } from "../../../test/runner/host.ts";
 import { clientAddress, NamespaceCluster } from "../test/namespace-cluster.ts";
 import { ConntrackZones } from "./zones.ts";
 
@@ -31,10 +32,12 @@ const downloadServer = `
   net.createServer((socket) => socket.on("error", () => {}).end("x".repeat(${downloadBytes})))
     .listen(81, "::", () => console.log("listening"))`;
 
-describe.runIf(process.getuid?.() === 0).each([
-  { nftables: "the host's nftables", env: async () => ({}) },
-  { nftables: "nftables 0.9.8", env: () => prepareOlderNftables() },
-])("with $nftables", ({ env }) => {
+describe
+  .runIf(hasNetworkNamespaces)
+  .each([
+    { nftables: "the host's nftables", env: async () => ({}) },
+    ...(testsOtherVersions ? [{ nftables: "nftables 0.9.8", env: () => prepareOlderNftables() }] : []),
+  ])("with $nftables", ({ env }) => {
   let cluster: NamespaceCluster;
   const pollOptions = { timeout: 60_000 };
   const families = [

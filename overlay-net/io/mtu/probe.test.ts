@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { buildPeerTable, diffPeerTable } from "../../links/peer-table.ts";
 import { getMeshPeers, meshLinks, observeMesh, planMeshSetup } from "../../mesh/links.ts";
@@ -19,7 +20,7 @@ const router = 0;
 const on = (host: number, line: string): string =>
   execFileSync("ip", ["netns", "exec", getNamespaceName(host), "sh", "-ec", line], { encoding: "utf8" });
 
-describe.runIf(process.getuid?.() === 0).each([
+describe.runIf(hasNetworkNamespaces).each([
   { family: 4, at: (nodeIndex: number, last: number) => `10.99.${nodeIndex}.${last}`, prefix: 24 },
   { family: 6, at: (nodeIndex: number, last: number) => `fd99:${nodeIndex}::${last}`, prefix: 64 },
 ])("over IPv$family", ({ at, prefix }) => {

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { PortItem, SelfItem } from "../../../model/task/assignment.ts";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { buildHostRules } from "../../nft/host-rules.ts";
 import { buildHostRules6 } from "../../nft/host-rules6.ts";
@@ -48,7 +49,7 @@ async function leavesViaUplink(covers: "networks" | "mesh", to: string): Promise
   return !counted.includes("packets 0");
 }
 
-describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () => {
+describe.runIf(hasNetworkNamespaces)("when the mesh routes are missing", () => {
   beforeAll(() => {
     execFileSync("ip", ["netns", "add", name]);
     on(`

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { PortItem, SelfItem } from "../../../model/task/assignment.ts";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { buildHostRules, buildNonIncrementalHostRules, diffPortRules, diffTaskSets } from "../../nft/host-rules.ts";
 import { script } from "../../nft/script.ts";
@@ -37,7 +38,7 @@ test("replaces the tables when a port's address restriction is removed", () => {
   expect(diffPortRules([port(80, [2], restricted)], [port(80, [2])])).toBeUndefined();
 });
 
-describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
+describe.runIf(hasNetworkNamespaces)("in the kernel", () => {
   const stack = new NetworkStack(`/run/netns/${name}`);
   beforeAll(() => {
     execFileSync("ip", ["netns", "add", name]);

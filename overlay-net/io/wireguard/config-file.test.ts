@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
+import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import { run } from "../command.ts";
 import { getAddConfigCommand } from "./config-file.ts";
 
@@ -10,7 +11,7 @@ case $(realpath "$3") in /etc/wireguard/*) ;; *) echo "fopen: Permission denied"
 echo "$1 $2 $(stat -f -c %T "$3") $(cat "$3")"
 `;
 
-test.runIf(process.getuid?.() === 0)("passes the keys to a confined wg without writing them to the disk", async () => {
+test.runIf(hasNetworkNamespaces)("passes the keys to a confined wg without writing them to the disk", async () => {
   const directory = mkdtempSync(`${tmpdir()}/skein-wg-`);
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(`${directory}/wg`, confinedWg, { mode: 0o755 });

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -8,7 +8,8 @@ import { DiskFullError, RaftError } from "../errors.ts";
 import type { FileLayer } from "../files.ts";
 import type { RaftStatus } from "../types.ts";
 
-const isRoot = process.getuid?.() === 0;
+// Root cannot mount file systems in an unprivileged container.
+const canMount = spawnSync("unshare", ["--mount", "true"]).status === 0;
 
 let cluster: TestCluster;
 let mounts: string[] = [];
@@ -76,7 +77,7 @@ function expectNothingLost(member: TestMember, { acknowledged, unknown, refused 
   expect(member.recorder.values.filter((value) => expected.includes(value)).length).toBe(expected.length);
 }
 
-describe.runIf(isRoot)("on a tiny file system", () => {
+describe.runIf(canMount)("on a tiny file system", () => {
   test("steps down when the leader's disk is full, and catches up once space is freed", async () => {
     const member = await createSmallDiskMember(512);
     await bootstrapMember(member);

@@ -9,6 +9,7 @@ import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encr
 import { expect, onTestFinished, test, vi } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { hasProgram } from "../../runner/host.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
@@ -169,7 +170,8 @@ test("locks the restored manager with the unlock key that was valid when the bac
   expect((await locked.request("GET", "/nodes")).body).toHaveLength(2);
 });
 
-test("writes a backup that every recipient can decrypt with the standard `age` command", async () => {
+const withAge = test.runIf(hasProgram("age"));
+withAge("writes a backup that every recipient can decrypt with the standard `age` command", async () => {
   const first = await firstManager();
   const recipients = ["a.key", "b.key"].flatMap((name) => {
     execFileSync("age-keygen", ["-o", path(name)], { stdio: "ignore" });

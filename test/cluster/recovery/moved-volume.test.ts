@@ -2,10 +2,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 import { type TestNode, until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
-describe.runIf(process.getuid?.() === 0)("a state restore from before a volume changed nodes", () => {
+describe.runIf(hasMountNamespaces)("a state restore from before a volume changed nodes", () => {
   test("waits for a choice, even if the old node connects first and was down at the time of the change", async () => {
     const world = new VolumeCluster();
     onTestFinished(() => world.cluster.close());

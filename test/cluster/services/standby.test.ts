@@ -11,12 +11,13 @@ import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
 import { StandbyHandler } from "../../../worker/features/standby/handler.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
 /* Follows one service through refreshes and failovers, with real directories. Each test continues the previous one. */
 
-describe.runIf(process.getuid?.() === 0)("standby copies", () => {
+describe.runIf(hasMountNamespaces)("standby copies", () => {
   const world = new VolumeCluster();
   const cli = (...words: readonly string[]) =>
     skein(words, { host: `unix://${world.node("m1").socket}`, directory: world.cluster.directory });

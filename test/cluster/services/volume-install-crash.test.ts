@@ -6,6 +6,7 @@ import { MoveTarget } from "../../../worker/features/moves/target.ts";
 import { createStorage } from "../../../worker/features/standby/storage.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { moveFiles, requireLocalVolume } from "../../../worker/io/volumes/local-directory.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 
 /** Simulates a crash before or after a change to a directory. All later changes fail too. */
 const crash = vi.hoisted(() => ({
@@ -77,7 +78,7 @@ async function move(engine) {
   return await target.install(operation, signal);
 }
 
-describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
+describe.runIf(hasMountNamespaces)("with mount namespaces", () => {
   test.each([
     ["repeats a failover", failOver, failOver],
     ["reverts and retries a failover", failOverTwice, revertAndFailOver],

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
-describe.runIf(process.getuid?.() === 0)("moves of a volume that a stopped service shares", () => {
+describe.runIf(hasMountNamespaces)("moves of a volume that a stopped service shares", () => {
   const world = new VolumeCluster();
   const cli = (line: string) =>
     skein(line.split(" "), { host: `unix://${world.node("m1").socket}`, directory: world.cluster.directory });

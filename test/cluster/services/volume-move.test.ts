@@ -12,6 +12,7 @@ import { skein } from "../../../cli/test/session.ts";
 import { missingVolumesQuery } from "../../../model/parse/node-queries.ts";
 import { MoveSource } from "../../../worker/features/moves/source.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
@@ -20,7 +21,7 @@ import { VolumeCluster } from "../harness/volume-cluster.ts";
  * volume-move-faults.long.ts.
  */
 
-describe.runIf(process.getuid?.() === 0)("volume moves", () => {
+describe.runIf(hasMountNamespaces)("volume moves", () => {
   const world = new VolumeCluster();
   const cli = (...words: readonly string[]) =>
     skein(words, { host: `unix://${world.node("m1").socket}`, directory: world.cluster.directory });

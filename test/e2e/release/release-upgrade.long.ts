@@ -1,5 +1,6 @@
 import { relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
+import manifest from "../../../package.json" with { type: "json" };
 import { labName, root } from "../harness/cluster.ts";
 import { serverScript } from "../ingress/servers.ts";
 import { BackgroundCommand, counterStack } from "../machines/helpers.ts";
@@ -64,8 +65,7 @@ async function expectUpgradeUnderLoad(cluster: ReleaseCluster): Promise<void> {
   expect(report, `${output}\n${tasks}`).toMatchObject({ failures: [], uncounted: 0 });
   expect(report.answered).toBeGreaterThan(100);
   expect(await listContainers(cluster)).toEqual(containers);
-  // None of the earlier builds has this command.
-  for (const host of cluster.hosts) expect(await cluster.sh(host, "skein service --help")).toContain("failover");
+  for (const host of cluster.hosts) expect(await cluster.sh(host, "skeind --version")).toContain(manifest.version);
 }
 
 describe.each(["984c749", "6b3cf54"])("a cluster from %s", (commit) => {
@@ -83,8 +83,8 @@ describe.each(["984c749", "6b3cf54"])("a cluster from %s", (commit) => {
   });
 });
 
-describe("a cluster from 0495d65 that uses the optional features", () => {
-  const cluster = new ReleaseCluster(`${labName.slice(0, 5)}u0`, release);
+describe.each(["0495d65", "133b950"])("a cluster from %s that uses the optional features", (commit) => {
+  const cluster = new ReleaseCluster(`${labName.slice(0, 5)}u${commit[0]}`, release);
   const skein = (line: string): Promise<string> => cluster.sh("m1", `skein ${line}`);
   let ca: string;
 
@@ -118,7 +118,7 @@ describe("a cluster from 0495d65 that uses the optional features", () => {
   }
 
   beforeAll(async () => {
-    await install(cluster, "0495d65");
+    await install(cluster, commit);
     ca = await cluster.startAcme(86_400);
     await cluster.pushImage("app:1", "pushed");
     await skein(`backup target add share ${cluster.share}/backups`);

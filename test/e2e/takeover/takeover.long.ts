@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { until } from "../../../deploy/tools/until.ts";
 import { password, SwarmLab } from "./swarm-lab.ts";
 
-/* The tests share one Docker Swarm. Its services move to Skein, back to Swarm, and then to Skein again. */
+/* Moves services to Skein, back to Swarm, and then to Skein again. The tests share one Docker Swarm. */
 
 const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov", { managers: 2, workers: 1 });
 /** The initial placement of every task on Swarm, in the form "SERVICE[.SLOT] HOST". */

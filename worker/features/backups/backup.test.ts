@@ -13,10 +13,10 @@ import {
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { BackupJob, VolumesJob } from "../../../model/backup/job.ts";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { until } from "../../io/test/harness.ts";
 import { BackupNode } from "./test/node.ts";
 
-const isRoot = process.getuid?.() === 0;
 let node: BackupNode;
 beforeEach(async () => {
   node = await BackupNode.create();
@@ -36,7 +36,7 @@ const hangInFinalPass = (): void => fakeBackup(`[ -n "$first" ] || exec sleep 60
 describe("volumes", () => {
   test("marks only the snapshot taken during the pause as complete, and lets plain restic restore it with the root directory's metadata", async () => {
     chmodSync(node.path("data"), 0o710);
-    if (isRoot) chownSync(node.path("data"), 999, 998);
+    if (hasMountNamespaces) chownSync(node.path("data"), 999, 998);
     const pause = node.engine.pause.bind(node.engine);
     node.engine.pause = (id) => {
       writeFileSync(node.path("data", "rows"), "final");
@@ -143,7 +143,7 @@ describe("volumes", () => {
     expect(readFileSync(`${node.directory}/calls`, "utf8")).toBe("version\n");
   });
 
-  test.runIf(isRoot)("does not let restic follow a symbolic link out of the volume", async () => {
+  test.runIf(hasMountNamespaces)("does not let restic follow a symbolic link out of the volume", async () => {
     mkdirSync(`${node.directory}/outside`);
     writeFileSync(`${node.directory}/outside/file`, "outside");
     symlinkSync(`${node.directory}/outside`, node.path("data", "link"));

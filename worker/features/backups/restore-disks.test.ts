@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { InstallJob, JobReport, RestoreJob } from "../../../model/backup/job.ts";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { applyCopy } from "./restore-copy.ts";
 import { BackupNode } from "./test/node.ts";
 
@@ -48,7 +49,7 @@ async function backUpDump(content: Buffer): Promise<RestoreJob> {
   return { kind: "restore", volumes: [staged], dump: { snapshot, command: "load", volumes: ["data"] } };
 }
 
-describe.runIf(process.getuid?.() === 0)("restore", () => {
+describe.runIf(hasMountNamespaces)("restore", () => {
   beforeEach(async () => {
     node = await BackupNode.create();
     mountPoints = [];

@@ -5,6 +5,7 @@ import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
@@ -44,7 +45,7 @@ test("invalidates only regular files inside the volume", async () => {
   expect(fs.statSync(`${directory}/file`).mtimeMs).toBeLessThan(2_000);
 });
 
-describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
+describe.runIf(hasMountNamespaces)("with mount namespaces", () => {
   const target = (): MoveTarget => new MoveTarget(engine, async () => undefined);
 
   test("does not let a command follow a symbolic link in the volume", async () => {

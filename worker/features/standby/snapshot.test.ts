@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
 
@@ -26,7 +27,7 @@ function describeTree(cwd: string): string {
   return execFileSync("sh", ["-c", script], { cwd, encoding: "utf8" });
 }
 
-describe.runIf(process.getuid?.() === 0)("a volume snapshot", () => {
+describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
   afterEach(() => void vi.restoreAllMocks());
 
   function createVolume() {

@@ -5,6 +5,7 @@ import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { noopDataPlane } from "../../data-plane.ts";
 import { toNodeDescription } from "../../engine/description.ts";
 import { DockerEngine } from "../../engine/docker/client.ts";
@@ -16,7 +17,6 @@ import { ContainerActions } from "./actions.ts";
  * host.
  */
 
-const isRoot = process.getuid?.() === 0;
 let directory: string;
 let server: Server;
 let engine: DockerEngine;
@@ -124,14 +124,14 @@ test.each([
   },
 );
 
-test.runIf(isRoot)("logs a warning when the engine discards the swappiness setting", async () => {
+test.runIf(hasMountNamespaces)("logs a warning when the engine discards the swappiness setting", async () => {
   setInfo({ CgroupVersion: "2" });
   responses["/containers/create"] = { Id: "c1", Warnings: ["Memory swappiness discarded."] };
   await create({ MemorySwappiness: 0 });
   expect(warnings).toEqual(["the kernel cannot enforce Resources.MemorySwappiness"]);
 });
 
-test.runIf(isRoot).each([
+test.runIf(hasMountNamespaces).each([
   [
     ["name=seccomp,profile=default", "name=userns"],
     ["500033:600044", "500000:600000"],
@@ -146,7 +146,7 @@ test.runIf(isRoot).each([
   },
 );
 
-test.runIf(isRoot)("gives secrets and configs the container's SELinux label", async () => {
+test.runIf(hasMountNamespaces)("gives secrets and configs the container's SELinux label", async () => {
   const MountLabel = "system_u:object_r:container_file_t:s0:c1,c2";
   setInfo({ SecurityOptions: ["name=selinux"] });
   responses["/containers/c1/json"] = { MountLabel };

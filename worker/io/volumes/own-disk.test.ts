@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { inspectDisk } from "../../engine/volumes/own-disk.ts";
 import { requireLocalVolume } from "./local-directory.ts";
 import { VolumeManager } from "./manager.ts";
@@ -30,7 +31,7 @@ async function checkWithDisk(path: string, hasData = false, disk = "disk"): Prom
   await checkTask(hasData).finally(() => execFileSync("umount", [`${root}/${path}`]));
 }
 
-describe.runIf(process.getuid?.() === 0)("a volume whose disk is no longer mounted", () => {
+describe.runIf(hasMountNamespaces)("a volume whose disk is no longer mounted", () => {
   test("is rejected for tasks and transfers, until the disk is mounted or its record is deleted", async () => {
     writeFileSync(`${root}/data/_data/rows`, "outdated");
     await checkWithDisk("data/_data");

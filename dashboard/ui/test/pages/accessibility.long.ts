@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { cluster, page, setUpDashboardTests, user } from "../harness.ts";
 import { scenes, Tour } from "../scenes.ts";
 
+/* Checks the accessibility of the dashboard's pages and dialogs. */
+
 setUpDashboardTests();
 
 const wide = { width: 1280, height: 800 };

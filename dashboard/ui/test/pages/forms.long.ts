@@ -5,6 +5,8 @@ import type { Service } from "../../../../model/service/service.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 
+/* Tests the dashboard's service forms. */
+
 setUpDashboardTests();
 
 let planned: PlannedCluster;

@@ -9,6 +9,8 @@ import { cluster, link, open, page, setUpDashboardTests, user } from "../harness
 import { PlannedCluster } from "../planned-cluster.ts";
 import { addRoutes } from "../route-fixtures.ts";
 
+/* Tests the summary of a service in the dashboard. */
+
 setUpDashboardTests();
 
 const hostile = "<img src=x onerror=alert(1)>";

@@ -5,6 +5,8 @@ import { asId } from "../../../../base/id.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { StorageCluster } from "../storage-cluster.ts";
 
+/* Tests the dashboard's storage pages. */
+
 setUpDashboardTests();
 
 const markup = "<img src=x onerror=alert(1)>";

@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { duplexPair } from "node:stream";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { hasMountNamespaces } from "../../../../test/runner/host.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { findChanges, receiveChanges, sendChanges } from "./pass.ts";
 
@@ -39,7 +40,7 @@ async function transfer(source: VolumeDirectory, target: VolumeDirectory): Promi
   );
 }
 
-describe.runIf(process.getuid?.() === 0)("a transfer", () => {
+describe.runIf(hasMountNamespaces)("a transfer", () => {
   test.each([64 * 1024, 8 * mebibyte])(
     "overwrites the end of a file with zeros when the volume has a sparse file of %i bytes",
     async (sparseBytes) => {

@@ -5,6 +5,7 @@ import { networkInterfaces } from "node:os";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { unpackFromSuite } from "../../../../../deploy/setup/debian-suite.ts";
 import { freePort } from "../../../../../raft/test/free-port.ts";
+import { testsOtherVersions } from "../../../../../test/runner/host.ts";
 import { probeDelayMs } from "../backoff.ts";
 import { dayMs, hourMs } from "../state.ts";
 import { getRenewalId } from "./certificates.ts";
@@ -280,15 +281,16 @@ describe("renewal", () => {
     expect(ca.listOrders(host)).toHaveLength(2);
   });
 
-  test("renews within the RFC 9773 renewal window reported by Pebble", async () => {
-    const newer = await useOtherCa({ command: `${await unpackFromSuite("sid", ["pebble"])}/usr/bin/pebble` });
-    await deploy();
-    const first = expectIssued();
-    await cluster.settleAt(cluster.getRow(host).renewal?.window?.renewAt);
-    expect(expectIssued().chain).not.toBe(first.chain);
-    const accepted = newer.listOrders(host).map(({ payload }) => payload?.["replaces"]);
-    expect(accepted).toEqual([undefined, expect.stringMatching(/^[\w-]+\.[\w-]+$/)]);
-  }, 240_000);
+  if (testsOtherVersions)
+    test("renews within the RFC 9773 renewal window reported by Pebble", async () => {
+      const newer = await useOtherCa({ command: `${await unpackFromSuite("sid", ["pebble"])}/usr/bin/pebble` });
+      await deploy();
+      const first = expectIssued();
+      await cluster.settleAt(cluster.getRow(host).renewal?.window?.renewAt);
+      expect(expectIssued().chain).not.toBe(first.chain);
+      const accepted = newer.listOrders(host).map(({ payload }) => payload?.["replaces"]);
+      expect(accepted).toEqual([undefined, expect.stringMatching(/^[\w-]+\.[\w-]+$/)]);
+    }, 240_000);
 });
 
 describe("diagnoses", () => {

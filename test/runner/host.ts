@@ -1,0 +1,14 @@
+import { spawnSync } from "node:child_process";
+import { canCreateNamespace } from "../../deploy/setup/namespaces.ts";
+
+/* Conditions for single tests. The requirements of whole files are in needs.ts. */
+
+export const hasNetworkNamespaces = canCreateNamespace("net");
+export const hasMountNamespaces = canCreateNamespace("mount");
+
+export function hasProgram(name: string): boolean {
+  return spawnSync("sh", ["-c", 'command -v "$0"', name]).status === 0;
+}
+
+/** Only long tests download programs from Debian unstable, which changes, or from releases that leave the mirrors. */
+export const testsOtherVersions = process.env["OTHER_VERSIONS"] === "1";

@@ -1,0 +1,85 @@
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { dockerCliDirectory } from "../../deploy/setup/docker-cli.ts";
+import { findDebianMirror } from "../../deploy/setup/newer-engine.ts";
+import { requirements } from "../../deploy/setup/requirements.ts";
+import { findMissing, inspectHost } from "../../deploy/setup/setup.ts";
+import { hasMountNamespaces, hasNetworkNamespaces } from "./host.ts";
+import { root } from "./step.ts";
+
+/** The checks for the needs that are not a single package. */
+const checks = {
+  root: () => process.getuid?.() === 0,
+  "network namespaces": () => hasNetworkNamespaces,
+  "mount namespaces": () => hasMountNamespaces,
+  // Only as root, Skein confines restic to a mount namespace.
+  "mounts if root": () => hasMountNamespaces || process.getuid?.() !== 0,
+  "lab packages": async () => (await inspectHost()).missing.length === 0,
+  "docker CLI": () => existsSync(`${dockerCliDirectory}/docker`),
+  "Debian mirror": () => findDebianMirror().then(Boolean, () => false),
+} satisfies Record<string, () => boolean | Promise<boolean>>;
+
+/** Something that a test needs from the host. */
+export type Need = keyof typeof checks | keyof typeof requirements;
+
+const kernelNeeds: readonly Need[] = ["root", "network namespaces"];
+export const labNeeds: readonly Need[] = [...kernelNeeds, "lab packages", "docker CLI"];
+
+/** A test file has its own needs, and the needs of every helper that it imports, directly or indirectly. */
+export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
+  "cli/ssh/test/server.ts": ["ssh", "sshd"],
+  "dashboard/ui/test/browser.ts": ["chromium"],
+  "deploy/examples/monitoring/test/prometheus.ts": ["prometheus", "socat"],
+  "deploy/release/install-script.test.ts": ["curl"],
+  "deploy/setup/debian-haproxy.ts": ["Debian mirror"],
+  "deploy/vm/kernel.ts": ["root", "qemu", "Debian mirror"],
+  "ingress/io/test/harness.ts": ["haproxy"],
+  "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
+  "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
+  "overlay-net/io/host-variants.test.ts": ["Debian mirror"],
+  "overlay-net/io/nft/vip-scripts.test.ts": kernelNeeds,
+  "overlay-net/io/overlay/subnet-routes.test.ts": kernelNeeds,
+  "test/cluster/recovery/full-disk.test.ts": ["root", "mount namespaces"],
+  "test/cluster/security/cfssl.test.ts": ["cfssl"],
+  "test/cluster/services/volume-move-faults.long.ts": ["root", "mount namespaces", "rsync"],
+  "test/cluster/ssh/sudo.long.ts": ["root", "mount namespaces", "sudo"],
+  "test/cluster/ssh/transport.test.ts": ["docker CLI"],
+  "test/differential/differential.long.ts": labNeeds,
+  "worker/features/backups/test/node.ts": ["restic", "mounts if root"],
+};
+
+export function listNeeds(file: string): readonly Need[] {
+  const loaded = new Set([file]);
+  // The loop also visits the files that it adds to the set.
+  for (const path of loaded) for (const helper of listHelpers(path)) loaded.add(helper);
+  // Unit tests import the lab's code without starting a lab.
+  const usesLab = !file.endsWith(".test.ts") && loaded.has("deploy/lab/lab.ts");
+  return [...new Set([...(usesLab ? labNeeds : []), ...[...loaded].flatMap((path) => needsByFile[path] ?? [])])];
+}
+
+const helpersByFile = new Map<string, readonly string[]>();
+
+function listHelpers(file: string): readonly string[] {
+  const helpers =
+    helpersByFile.get(file) ??
+    [...readFileSync(`${root}${file}`, "utf8").matchAll(/^import (?!type )[^;]*?"(\.[^"]+\.ts)";$/gm)]
+      .map(([, path = ""]) => join(dirname(file), path))
+      // A match can be sample code in a string, whose imports do not exist.
+      .filter((path) => /(^|\/)test\/|^deploy\//.test(path) && existsSync(`${root}${path}`));
+  helpersByFile.set(file, helpers);
+  return helpers;
+}
+
+/** Returns the needs that this host does not meet. */
+export async function findUnmetNeeds(needs: readonly Need[]): Promise<ReadonlySet<Need>> {
+  const unmet = new Set<Need>();
+  for (const need of new Set(needs)) {
+    const isMet = hasCheck(need) ? await checks[need]() : (await findMissing([requirements[need]])).length === 0;
+    if (!isMet) unmet.add(need);
+  }
+  return unmet;
+}
+
+function hasCheck(need: Need): need is keyof typeof checks {
+  return need in checks;
+}

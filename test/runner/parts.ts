@@ -1,0 +1,106 @@
+import { globSync, readFileSync } from "node:fs";
+import { basename } from "node:path";
+import { longSuites, newestEngineSuites, suites } from "../e2e/suites.ts";
+import { listNeeds } from "./needs.ts";
+import type { Catalog, Part } from "./select.ts";
+import { root } from "./step.ts";
+import { unitFiles } from "./unit-files.ts";
+
+const staticChecks = [
+  defineCheck("promises", "no floating promises", ["oxlint", "--type-aware", "--deny-warnings"]),
+  defineCheck("types", "TypeScript, strict, without the tests", ["tsc", "-p", "tsconfig.source.json"]),
+  defineCheck("dead-code", "no unused code", ["knip", "--no-progress"]),
+  defineCheck("page-types", "TypeScript of the dashboard", ["tsc", "-p", "dashboard/ui/tsconfig.json"]),
+  defineCheck("lint", "format and lint", ["biome", "check", "--error-on-warnings", "."]),
+  defineCheck("generated", "generated code matches its sources", ["node", "test/generated.ts"]),
+];
+
+const filesByProject = unitFiles();
+const unitQuick = defineUnit("unit:quick", "pure code, scenarios, the API, the CLI, code conventions", [
+  "sync",
+  "component",
+]);
+const unitIntegration = defineUnit(
+  "unit:integration",
+  "clusters in one process, Raft over loopback, the kernel, a browser",
+  ["integration", "mocked"],
+);
+const unitSlow = defineUnit("unit:slow", "the manual's examples, malformed input, slow links, host variants", ["slow"]);
+
+/** Soak tests run at a small size by default, and at full size here (see `soakSize`). */
+const soakParts = [
+  defineSoak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
+  defineSoak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
+  defineSoak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
+  defineSoak("model", "2,000 random histories of the planner, and 5,000 with data and permissions", [
+    "test/model/model.test.ts",
+    "test/model/corrupt-rows.test.ts",
+    "manager/plan/release/held-update.test.ts",
+  ]),
+  defineSoak("swarms", "random faults in clusters, with loss of quorum", [
+    "test/cluster/membership/random-swarm.test.ts",
+  ]),
+  defineSoak("fuzz", "random worker messages, and all long inputs for parsers", [
+    "manager/io/dispatcher/worker-fuzz.test.ts",
+    "test/parser-limits/parsers.test.ts",
+    "test/parser-limits/cli-parsers.test.ts",
+  ]),
+];
+
+const otherVersions: Part = {
+  name: "other-versions",
+  what: "Debian 11's nftables and Debian unstable's Pebble",
+  stage: "serial",
+  command: ["vitest", "run"],
+  files: ["overlay-net/io/mesh/zones.test.ts", "manager/features/ingress/acme/io/http-orders.test.ts"],
+  needs: ["Debian mirror"],
+  env: { OTHER_VERSIONS: "1" },
+};
+
+const longFiles = globSync("**/*.long.ts", { cwd: root, exclude: ["**/node_modules", "dist"] }).sort();
+
+export const catalog: Catalog = {
+  standard: [...staticChecks, unitQuick, unitIntegration, ...suites],
+  long: [unitSlow, ...soakParts, otherVersions, ...longFiles.map(defineLongFile), ...longSuites, ...newestEngineSuites],
+  groups: new Map([
+    ["setup", []],
+    ["quick", [...staticChecks, unitQuick]],
+    ["unit", [unitQuick, unitIntegration]],
+    ["e2e", suites],
+    ["newest", newestEngineSuites],
+  ]),
+};
+
+function defineCheck(name: string, what: string, command: readonly string[]): Part {
+  return { name, what, stage: "static", command, files: [], needs: [] };
+}
+
+function defineUnit(name: string, what: string, projects: readonly (keyof typeof filesByProject)[]): Part {
+  const command = ["vitest", "run", ...projects.map((project) => `--project=${project}`)];
+  return {
+    name,
+    what,
+    stage: "serial",
+    command,
+    files: projects.flatMap((project) => filesByProject[project]),
+    needs: [],
+  };
+}
+
+function defineSoak(name: string, what: string, files: readonly string[]): Part {
+  return { name, what, stage: "serial", command: ["vitest", "run"], files, needs: [], env: { SOAK: "full" } };
+}
+
+/** The purpose is the first sentence of the file's comment if that starts with a verb, or else the first test title. */
+function defineLongFile(file: string): Part {
+  const source = readFileSync(`${root}${file}`, "utf8").replaceAll("\n *", "");
+  const purpose = /^\/\* ([A-Z]\w+s .*?)\.[ /]/m.exec(source) ?? /\b(?:test|describe)\w*\(\s*"(.+?)",/.exec(source);
+  return {
+    name: basename(file, ".long.ts"),
+    what: purpose?.[1] ?? file,
+    stage: "serial",
+    command: ["vitest", "run", "--config", "test/long.config.ts"],
+    files: [file],
+    needs: listNeeds(file),
+  };
+}

@@ -1,0 +1,57 @@
+import { existsSync } from "node:fs";
+import { expect, test } from "vitest";
+import { formatPart } from "./list.ts";
+import { listNeeds, needsByFile } from "./needs.ts";
+import { catalog } from "./parts.ts";
+import { fitToHost, selectParts } from "./select.ts";
+import { root } from "./step.ts";
+
+const select = (...args) => selectParts(catalog, "standard", args);
+const getNames = (parts) => parts.map(({ name }) => name);
+
+test.each([
+  ["manager/volume/data-safety.test.ts", "unit:quick"],
+  ["test/model/model.test.ts", "unit:quick"],
+  ["test/docs/examples.test.ts", "unit:slow"],
+  ["test/e2e/upgrade/upgrade.e2e.ts", "e2e:upgrade"],
+  ["test/e2e/install/debian.e2e.ts", "e2e:systemd"],
+  ["test/aged/aged-cluster.long.ts", "aged-cluster"],
+])("runs %s once, as part of %s", (file, name) => {
+  for (const path of [file, `./${file}`, `${root}${file}`])
+    expect(select(path)).toMatchObject([{ name, files: [file] }]);
+});
+
+test("a word selects files of every kind, but a name in the command's scope selects only that part", () => {
+  const kinds = ["unit:integration", "e2e:features", "unit:slow", "volume-move", "volume-move-faults"];
+  expect(getNames(select("volume-move"))).toEqual(expect.arrayContaining(kinds));
+  expect(getNames(selectParts(catalog, "long", ["volume-move"]))).toEqual(["volume-move"]);
+  expect(getNames(select("unit", "types"))).toEqual(["types", "unit:quick", "unit:integration"]);
+});
+
+test.each(["no-such-test", ""])("rejects the argument '%s'", (arg) => {
+  expect(() => select("lint", arg)).toThrow(`no part or test file matches "${arg}"`);
+});
+
+test("leaves out only the files and parts whose needs are unmet", () => {
+  const files = ["ingress/io/routing.test.ts", "raft/io/raft-node.test.ts"];
+  const [unit, lab] = select(...files, "e2e:cluster").map((part) => fitToHost(part, new Set(["root", "haproxy"])));
+  expect(unit).toMatchObject({ files: [files[1]], omittedFiles: [files[0]] });
+  expect(lab.skipReason()).toBe("requires root");
+});
+
+test("`quick` needs nothing from the host, and no standard part needs a Debian mirror", () => {
+  const quickFiles = select("quick").flatMap(({ files }) => files);
+  expect(quickFiles.filter((file) => listNeeds(file).length > 0)).toEqual([]);
+  expect(select().flatMap(({ needs, files }) => [...needs, ...files.flatMap(listNeeds)])).not.toContain(
+    "Debian mirror",
+  );
+});
+
+test("every file with declared needs exists", () => {
+  expect(Object.keys(needsByFile).filter((file) => !existsSync(`${root}${file}`))).toEqual([]);
+});
+
+test("lists the duration, purpose and requirements of a long file", () => {
+  const text = formatPart(select("power-cut.long")[0], { "power-cut": 600 }, false);
+  expect(text).toMatch(/^power-cut +10 min +Cuts the power .*\n +requires .*qemu/);
+});

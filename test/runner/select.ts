@@ -1,0 +1,61 @@
+import { isAbsolute, normalize, relative } from "node:path";
+import { listNeeds, type Need } from "./needs.ts";
+import { root, type Step } from "./step.ts";
+
+/** A step that can be selected by name. Its files are appended to its command. */
+export interface Part extends Step {
+  /** The stages run one after another. Only the parts of the `serial` stage never run in parallel. */
+  readonly stage: "static" | "serial" | "labs" | "newest labs";
+  readonly files: readonly string[];
+  /** The needs of the whole part. Single files can have more. */
+  readonly needs: readonly Need[];
+}
+
+export interface Catalog {
+  readonly standard: readonly Part[];
+  readonly long: readonly Part[];
+  readonly groups: ReadonlyMap<string, readonly Part[]>;
+}
+
+/** The parts that a command runs without arguments: `standard` for `npm test`, and `long` for `npm run test:long`. */
+export type Scope = "standard" | "long";
+
+/**
+ * Returns the parts that the arguments select, reduced to the selected files. The name of a group, or of a part in the
+ * scope, selects nothing else. Any other argument also selects every file whose path contains it.
+ */
+export function selectParts(catalog: Catalog, scope: Scope, args: readonly string[]): readonly Part[] {
+  if (args.length === 0) return catalog[scope];
+  const all = [...catalog.standard, ...catalog.long];
+  // Some parts repeat files at a larger size or on other versions. A path selects only the first part with that file.
+  const candidates = [...catalog[scope].filter(({ stage }) => stage !== "newest labs"), ...all];
+  const wholeParts = new Set<Part>();
+  const partsByFile = new Map<string, Part>();
+  for (const arg of args) {
+    const named = catalog.groups.get(arg) ?? all.filter(({ name }) => name === arg);
+    for (const part of named) wholeParts.add(part);
+    if (catalog.groups.has(arg) || named.some((part) => catalog[scope].includes(part))) continue;
+    const word = isAbsolute(arg) ? relative(root, arg) : normalize(arg);
+    const matches = candidates.flatMap((part) =>
+      part.files.filter((file) => file.includes(word)).map((file) => ({ file, part })),
+    );
+    if (arg === "" || named.length + matches.length === 0) throw new Error(`no part or test file matches "${arg}"`);
+    for (const { file, part } of matches) if (!partsByFile.has(file)) partsByFile.set(file, part);
+  }
+  return all.flatMap((part) => {
+    if (wholeParts.has(part)) return [part];
+    const files = part.files.filter((file) => partsByFile.get(file) === part);
+    return files.length === 0 ? [] : [{ ...part, files }];
+  });
+}
+
+/** Leaves out the files that have an unmet need, or the whole part if nothing remains. */
+export function fitToHost(part: Part, unmet: ReadonlySet<Need>): Part {
+  const findUnmet = (file: string): readonly Need[] =>
+    [...part.needs, ...listNeeds(file)].filter((need) => unmet.has(need));
+  const omittedFiles = part.files.filter((file) => findUnmet(file).length > 0);
+  if (omittedFiles.length === 0) return part;
+  const files = part.files.filter((file) => !omittedFiles.includes(file));
+  if (files.length > 0) return { ...part, files, omittedFiles };
+  return { ...part, files, skipReason: () => `requires ${[...new Set(omittedFiles.flatMap(findUnmet))].join(", ")}` };
+}
