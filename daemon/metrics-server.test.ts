@@ -39,7 +39,10 @@ test("serves current cluster metrics on the leader only", async () => {
   const status = { state: "ready", timestamp: 0, message: "" } as const;
   fake.put("service", agent);
   fake.put("task", sample.task("t2", agent, { slot: 0, nodeId: asId("n1"), desiredState: "ready", status }));
-  fake.put("node", sample.node("n1", "w1"));
+  fake.put(
+    "node",
+    sample.node("n1", "w1", { conditions: [{ kind: "flapping", since: 0, detail: "", state: "active" }] }),
+  );
   fake.states.set(asId("n1"), { leader: false, reachable: false });
   node.presumed = { manager: fake, confirm: async () => true };
   const scrape = await scraper(node);
@@ -54,6 +57,7 @@ test("serves current cluster metrics on the leader only", async () => {
     "swarm_manager_services_total 3",
     'skein_service_tasks_desired{service="agent"} 1',
     'skein_manager_reachable{node="w1"} 0',
+    'skein_node_condition{node="w1",condition="flapping"} 1',
     'skein_service_tasks_running{service="web"} 1',
     'skein_service_tasks_desired{service="web"} 3',
     'skein_job_last_run{service="dump",outcome="failed"} 1',

@@ -7,7 +7,8 @@ import {
 } from "../model/compat/capabilities.ts";
 import { usesReadOnlySocket } from "../model/labels/container.ts";
 import { findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
-import { getExhaustedDirectories } from "../model/node/full-disk.ts";
+import { conditionKinds, conditionRules, getConditions, getEffects } from "../model/node/condition.ts";
+import { formatCause } from "../model/node/condition-message.ts";
 import type { Node } from "../model/node/node.ts";
 import { isRunSpec } from "../model/run/run.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
@@ -256,16 +257,24 @@ const imageStoreFilter = createCapabilityFilter(
   "this version of Skein cannot run pushed images: upgrade the node",
 );
 
-const diskFilter = createNodeFilter({
-  name: "disk",
-  // Standalone containers are exempt, because the user has already chosen the node.
-  cacheKey: ({ spec }) => spec.Runtime !== "attachment",
-  appliesTo: (isScheduled) => isScheduled,
-  admits: (_, node) => getExhaustedDirectories(node).length === 0,
-  explain: (nodes) => `disk full on ${formatNodeCount(nodes)}`,
-  reasons: (_, node) =>
-    getExhaustedDirectories(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
-});
+/** One filter for each node condition that rejects all tasks. The `networks` filter covers networked tasks. */
+const conditionFilters = conditionKinds
+  .filter((kind) => conditionRules[kind].rejects === "all")
+  .map((kind) => {
+    const getReasons = (node: Node): readonly string[] =>
+      getConditions(node)
+        .filter((condition) => condition.kind === kind && getEffects(condition).rejects === "all")
+        .map(formatCause);
+    return createNodeFilter({
+      name: kind === "disk-full" ? "disk" : "condition", // Tasks store the name, and older versions wrote "disk".
+      // Standalone containers are exempt, because the user has already chosen the node.
+      cacheKey: ({ spec }) => spec.Runtime !== "attachment",
+      appliesTo: (isScheduled) => isScheduled,
+      admits: (_, node) => getConditions(node).length === 0 || getReasons(node).length === 0,
+      explain: (nodes) => `${conditionRules[kind].label} on ${formatNodeCount(nodes)}`,
+      reasons: (_, node) => getReasons(node),
+    });
+  });
 
 /** All filters. The filters from swarmkit come first, in their original order. Skein's own filters follow. */
 export const filters: readonly Filter[] = [
@@ -284,7 +293,7 @@ export const filters: readonly Filter[] = [
   imageStoreFilter,
   secretEnvFilter,
   oneOffInputFilter,
-  diskFilter,
+  ...conditionFilters,
 ];
 
 /**

@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { recordDown } from "../../model/node/flapping.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
@@ -33,7 +34,7 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
   const description = observed.description ?? node.description;
   const downSince = node.status.state === "down" ? (node.status.downSince ?? now) : now;
   const next: Node = {
-    ...node,
+    ...(state === "down" ? recordDown(node, now) : node),
     status: { state, message, address, ...(state === "down" ? { downSince } : {}) },
     dataPathAddress,
     ...(description === undefined ? {} : { description }),

@@ -34,6 +34,7 @@ import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
+import { getNextConditionCheck, trackConditions } from "./track-conditions.ts";
 import { trackStartFailures } from "./track-start-failures.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
@@ -67,14 +68,17 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const errors = new PlanErrors();
   trackVolumes(draft, options.now, errors);
   trackStartFailures(draft, options.now, errors);
-  const scope = getScope(draft, dirty, due, clusterIndex);
   const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
+  if (dirty === "everything" || due.node.length > 0 || draft.changes().some(({ table }) => table === "node"))
+    trackConditions(draft, cycle);
+  const scope = getScope(draft, dirty, due, clusterIndex);
   if (scope.isAll) clusterIndex.invalidateSlots();
   else markNodeSlotsDirty(draft, clusterIndex, scope.nodes);
   for (const nodeId of scope.nodes) {
     try {
       const orphanAt = orphanTasks(draft, nodeId, cycle);
-      cache.schedule("node", nodeId, Math.min(orphanAt, enforceReservations(draft, nodeId, cycle)));
+      const checkAt = getNextConditionCheck(draft, nodeId, options.now);
+      cache.schedule("node", nodeId, Math.min(orphanAt, checkAt, enforceReservations(draft, nodeId, cycle)));
     } catch (error) {
       errors.add("node", nodeId, error);
     }

@@ -20,6 +20,8 @@ export interface LiveNode {
   readonly state: NodeStatus["state"];
   readonly message: string;
   readonly isDiskFull?: true;
+  /** The most severe condition comes first. Older managers send only `isDiskFull`. */
+  readonly conditions?: readonly { readonly label: string; readonly level: Problem["level"] }[];
   readonly address: string;
   readonly downSince?: Instant | undefined;
   readonly cpus: number;
@@ -127,6 +129,8 @@ export interface Problem {
   readonly cause: string;
   readonly since: Instant;
   readonly command: string;
+  /** Set if the problem has lasted without a break from `since`. The delay before an alert then starts at that time. */
+  readonly isContinuous?: true;
   /** The failed task whose log may explain the problem. Log lines are fetched separately, with the caller's permissions. */
   readonly task?: string | undefined;
   /** The most useful next step. If no action is set, the dashboard links to the affected object. */

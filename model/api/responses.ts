@@ -393,6 +393,8 @@ export interface NodeEligibility {
   readonly Fits: boolean;
   readonly Tasks: number;
   readonly Reasons: readonly string[];
+  /** The node's conditions and their effects. A node with a condition may still fit. */
+  readonly Conditions?: readonly string[];
 }
 
 /** `GET /skein/v1/nodes/{id}/outage`. */

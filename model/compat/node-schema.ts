@@ -61,6 +61,8 @@ const validateNode = object({
   dataPathAddress: text,
   spec: object({ Labels: labels, Role: text, Availability: text }),
   status: object({ state: text, message: text, address: text, downSince: optional(number) }),
+  conditions: optional(list(object({ kind: text, since: number, detail: text, state: text }))),
+  recentDowns: optional(list(number)),
   description: optional(
     object({
       hostname: optional(text),
@@ -69,6 +71,8 @@ const validateNode = object({
       nanoCpus: optional(number),
       memoryBytes: optional(number),
       genericResources: optional(list(resource)),
+      unreachablePeers: optional(list(text)),
+      lossyPeers: optional(list(text)),
       engineLabels: optional(labels),
       encryption: optional(object({ problem: text })),
       plugins: optional(list(object({ type: text, name: text }))),

@@ -3,6 +3,8 @@ import { getFamily } from "../../base/ip/address.ts";
 import type { View } from "../cluster/view.ts";
 import { hasCapability, lacksCapability } from "../compat/capabilities.ts";
 import { needsLocalNetworkSupport } from "../compat/tasks.ts";
+import { findCondition } from "../node/condition.ts";
+import { formatCause } from "../node/condition-message.ts";
 import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
@@ -64,12 +66,11 @@ const requirements = {
     },
   },
   reachability: {
-    // Reachability probes are sent over the routing mesh, so their result is valid for an encrypted network only if the
-    // mesh is also encrypted.
-    appliesTo: (spec, view, ports) =>
-      ports.some(({ PublishMode }) => PublishMode === "ingress") ||
-      getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
-    check: getUnreachableReason,
+    appliesTo: needsDataPath,
+    check(node) {
+      const condition = findCondition(node, ({ rejects }) => rejects === "networked");
+      return getUnreachableReason(node) ?? (condition && formatCause(condition));
+    },
   },
   unencryptedPath: {
     appliesTo: (spec, view) =>
@@ -87,6 +88,17 @@ const requirements = {
         : undefined,
   },
 } as const satisfies Record<string, Requirement>;
+
+/**
+ * Whether the task uses the path that the reachability probes test. The probes are sent over the routing mesh, so their
+ * result is valid for an encrypted network only if the mesh is also encrypted.
+ */
+export function needsDataPath(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean {
+  return (
+    ports.some(({ PublishMode }) => PublishMode === "ingress") ||
+    getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster()))
+  );
+}
 
 function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
   return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");

@@ -3,7 +3,7 @@ import { describeFullDisk } from "./full-disk.ts";
 import type { Node } from "./node.ts";
 
 /** The tasks that an effect applies to. `networked` tasks use an overlay network or the routing mesh. */
-export type TaskScope = "all" | "networked";
+type TaskScope = "all" | "networked";
 
 export interface ConditionEffects {
   /** The node accepts none of these tasks. */
@@ -44,6 +44,7 @@ export type ConditionKind = keyof typeof rules;
 
 /** The faults that a connected node can have, and their effects. The most severe fault comes first. */
 export const conditionRules: Readonly<Record<ConditionKind, ConditionRule>> = rules;
+export const conditionKinds = Object.keys(rules) as readonly ConditionKind[]; // The cast is safe because `rules` has exactly these keys.
 
 export interface NodeCondition {
   readonly kind: ConditionKind;
@@ -53,7 +54,7 @@ export interface NodeCondition {
   /**
    * - `pending`: the rule's delay has not elapsed. The condition is hidden, and has no effect.
    * - `unconfirmed`: too few other nodes report the fault. The condition is shown, and has no effect.
-   * - `widespread`: at least half of the nodes have the condition, so no task moves.
+   * - `widespread`: the condition would move tasks, but at least half of the nodes have it. The node is only avoided.
    */
   readonly state: "pending" | "unconfirmed" | "widespread" | "active";
 }
@@ -73,7 +74,7 @@ export function getConditions(node: Node): readonly NodeCondition[] {
 export function getEffects({ kind, state }: NodeCondition): ConditionEffects {
   const rule = conditionRules[kind];
   if (state === "active") return rule;
-  return state === "widespread" && (rule.isAvoided || rule.rejects !== undefined) ? { isAvoided: true } : {};
+  return state === "widespread" ? { isAvoided: true } : {};
 }
 
 /** Returns the node's first condition whose effects match. */

@@ -24,16 +24,3 @@ export function describeFullDisk(node: Node): string | undefined {
   const directories = getExhaustedDirectories(node);
   return directories.length === 0 ? undefined : `no space or inodes left in ${directories.join(" and ")}`;
 }
-
-/** Describes the full directories and their impact. Returns undefined if the node has free space. */
-export function formatFullDiskMessage(node: Node): string | undefined {
-  const directories = getExhaustedDirectories(node);
-  if (directories.length === 0) return undefined;
-  const quorumNote = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
-  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node accepts no new tasks${quorumNote}`;
-}
-
-/** Returns the node's user-facing status message, including any full disk warning. */
-export function formatStatusMessage(node: Node): string {
-  return [node.status.message, formatFullDiskMessage(node)].filter(Boolean).join("; ");
-}

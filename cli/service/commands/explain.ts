@@ -58,6 +58,7 @@ export const explain = command({
     }
     if (isTable) await printFailures(context, response);
     printList(terminal, buildExplanationListing(response), values);
+    if (isTable) printConditions(terminal, response);
     if (isTable && response.Routes !== undefined) printRoutes(terminal, response.Routes);
     return 0;
   },
@@ -68,6 +69,12 @@ async function printFailures(context: Context, { Failures = [] }: Explanation): 
     for (const { Title, Cause } of failures) context.terminal.printLine(`${Title}: ${Cause}`);
     context.terminal.print(`${await describeTaskOutput(context, taskId)}\n`);
   }
+}
+
+function printConditions(terminal: Terminal, { Nodes }: Explanation): void {
+  const lines = Nodes.flatMap(({ Hostname, Conditions = [] }) => Conditions.map((text) => `  ${Hostname}: ${text}`));
+  if (lines.length === 0) return;
+  for (const line of ["", "Node conditions:", ...lines.sort(compareNatural)]) terminal.printLine(escapeLine(line));
 }
 
 function printRoutes(terminal: Terminal, routes: readonly RouteSummary[]): void {

@@ -348,6 +348,7 @@ async function tourEdgeCases(tour: Tour, cluster: MemoryCluster): Promise<void> 
     stack: "/stacks/shop",
     nodes: "/nodes",
     node: "/nodes/n3",
+    conditions: "/nodes/n2",
     missing: "/services/none",
   });
   cluster.endpoint.caller = { name: "visitor", role: "view" };

@@ -46,6 +46,7 @@ tests:
       - { series: 'swarm_manager_nodes{state="down"}', values: 1x1500 }
       - { series: 'skein_node_locked{instance="m3"}', values: 1x1500 }
       - { series: 'skein_manager_disk_full{instance="m3"}', values: 1x1500 }
+      - { series: 'skein_node_condition{node="m3", condition="flapping"}', values: 1x1500 }
       - { series: 'skein_node_disk_full{node="m3", directory="/var/lib/skein"}', values: 1x1500 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x1500 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x1500 }
@@ -79,6 +80,7 @@ tests:
           - { labels: '{alertname="OutOfMemory"}', value: 1 }
           - { labels: '{alertname="DiskFull"}', value: 1 }
           - { labels: '{alertname="DiskExhausted"}', value: 1 }
+          - { labels: '{alertname="NodeCondition"}', value: 1 }
           - { labels: '{alertname="RaftDiskFull"}', value: 1 }
           - { labels: '{alertname="MemoryFull"}', value: 1 }
           - { labels: '{alertname="CertificateExpiresSoon"}', value: 1 }

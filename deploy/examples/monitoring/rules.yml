@@ -153,6 +153,12 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} cannot accept new tasks: no space or inodes left in {{ $labels.directory }}"
           remedy: "Run docker system df on {{ $labels.node }}"
+      - alert: NodeCondition
+        expr: skein_node_condition{condition!="disk-full"} == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} has the condition {{ $labels.condition }}"
+          remedy: "Run skein node ls"
       - alert: RaftDiskFull
         # Each manager reports this metric itself, so the alert works without a leader.
         expr: skein_manager_disk_full == 1

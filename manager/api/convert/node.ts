@@ -1,5 +1,5 @@
 import type * as answer from "../../../model/api/responses.ts";
-import { formatStatusMessage } from "../../../model/node/full-disk.ts";
+import { formatStatusMessage } from "../../../model/node/condition-message.ts";
 import type { Node, NodeDescription } from "../../../model/node/node.ts";
 import { buildResponse, convertMeta } from "./meta.ts";
 

@@ -11,7 +11,8 @@ import {
   type ProbeStep,
 } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
-import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
+import { getConditions } from "../../../model/node/condition.ts";
+import { formatCondition } from "../../../model/node/condition-message.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { clockQuery, doctorQuery } from "../../../model/parse/node-queries.ts";
@@ -98,10 +99,10 @@ class DoctorRun {
       this.report.add("node", [node], { cause, fix: this.#getConnectionHint() });
       return false;
     }
-    const fullDisk = formatFullDiskMessage(node);
+    const fullDisk = getConditions(node).find(({ kind }) => kind === "disk-full");
     if (fullDisk !== undefined) {
       const fix = "free disk space on the node (see `docker system df`); it recovers automatically";
-      this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, fix });
+      this.report.add("node", [node], { cause: `was not tested: ${formatCondition(node, fullDisk)}`, fix });
       return false;
     }
     for (const { cause, fix } of getDisabledControllers(node))

@@ -1,6 +1,7 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import type { View } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { getConditions } from "../../../model/node/condition.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
@@ -40,6 +41,7 @@ export class Metrics {
       "node",
       "directory",
     ]),
+    condition: this.#gauge("skein_node_condition", "Set to 1 for each condition of a node", ["node", "condition"]),
     logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
     logTerm: this.#gauge("skein_manager_raft_last_term", "Term of the last entry in this manager's Raft log"),
     logIndex: this.#gauge("skein_manager_raft_last_index", "Index of the last entry in this manager's Raft log"),
@@ -118,6 +120,7 @@ export class Metrics {
     }
     for (const node of view.nodes()) {
       const name = getNodeLabel(node);
+      for (const { kind } of getConditions(node)) gauges.condition.set({ node: name, condition: kind }, 1);
       for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
     const services = listVisibleServices(view);

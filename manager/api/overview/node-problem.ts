@@ -1,29 +1,75 @@
 import type { Problem } from "../../../model/api/live.ts";
+import { type ConditionKind, conditionRules, getConditions } from "../../../model/node/condition.ts";
+import { formatCondition } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
-import type { Node } from "../../../model/node/node.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
-/**
- * Reports a full or nearly full disk. The two conditions are separate problems, so that each triggers its own alert.
- */
-export function findDiskProblems(node: Node): readonly Problem[] {
-  const message = formatFullDiskMessage(node);
-  const nearlyFullDisks = node.description?.fullDisks ?? [];
+interface ConditionAdvice {
+  readonly title: (name: string) => string;
+  readonly command: (node: Node) => string;
+  /** Set if the command must run on the affected host. */
+  readonly isLocal?: true;
+}
+
+const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
+  "disk-full": { title: (name) => `The disk on ${name} is full`, command: () => "docker system df", isLocal: true },
+  "runtime-hung": {
+    title: (name) => `The container runtime on ${name} is not responding`,
+    command: () => "journalctl -u containerd -u docker",
+    isLocal: true,
+  },
+  "no-data-path": { title: (name) => `Node ${name} has no data path`, command: () => "skein doctor" },
+  "starts-fail": {
+    title: (name) => `Containers fail to start on ${name}`,
+    command: ({ id }) => `skein node ps --no-trunc ${id}`,
+  },
+  "peer-unreachable": { title: (name) => `Node ${name} cannot reach some nodes`, command: () => "skein doctor" },
+  "packet-loss": { title: (name) => `Node ${name} is losing packets`, command: () => "ip -s link", isLocal: true },
+  flapping: { title: (name) => `Node ${name} is flapping`, command: () => "journalctl -u skeind", isLocal: true },
+  "low-memory": {
+    title: (name) => `Node ${name} is nearly out of memory`,
+    command: () => "docker stats --no-stream",
+    isLocal: true,
+  },
+};
+
+/** Returns one problem for each condition, so that each condition triggers its own alert. */
+export function findConditionProblems(node: Node): readonly Problem[] {
   const name = getHostname(node);
-  const problem = (kind: string, state: string, cause: string): Problem => ({
-    id: `${kind}/${node.id}`,
-    level: "error",
-    about: { kind: "node", id: node.id, name },
-    title: `The disk on ${name} is ${state}`,
-    cause: `${cause}. On ${name}, run:`,
-    since: node.meta.updatedAt,
-    command: "docker system df",
+  // The last reports of a down node are outdated. Flapping must outlast each downtime, or it would never be alerted.
+  const conditions = getConditions(node).filter(({ kind }) => kind === "flapping" || !isDownOrLocked(node));
+  return conditions.map((condition) => {
+    const { kind, since } = condition;
+    const { title, command, isLocal } = advice[kind];
+    return {
+      id: `${kind}/${node.id}`,
+      level: conditionRules[kind].level,
+      about: { kind: "node", id: node.id, name },
+      title: title(name),
+      cause: formatCondition(node, condition) + (isLocal ? `. On ${name}, run:` : ""),
+      since,
+      isContinuous: true,
+      command: command(node),
+    };
   });
-  const highUsageMessage = `Space or inode usage has reached 90% on the disk that holds ${nearlyFullDisks.join(" and ")}`;
+}
+
+/** Reports a nearly full disk, which has no effect on tasks yet. */
+export function findDiskProblems(node: Node): readonly Problem[] {
+  const directories = node.description?.fullDisks ?? [];
+  if (directories.length === 0) return [];
+  const name = getHostname(node);
   return [
-    ...(message === undefined ? [] : [problem("disk-full", "full", message)]),
-    ...(nearlyFullDisks.length === 0 ? [] : [problem("disk", "nearly full", highUsageMessage)]),
+    {
+      id: `disk/${node.id}`,
+      level: "error",
+      about: { kind: "node", id: node.id, name },
+      title: `The disk on ${name} is nearly full`,
+      cause: `Space or inode usage has reached 90% on the disk that holds ${directories.join(" and ")}. On ${name}, run:`,
+      since: node.meta.updatedAt,
+      command: "docker system df",
+    },
   ];
 }
 

@@ -13,7 +13,12 @@ import { features } from "../../features/registry.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
 import { findHoldProblems } from "./hold-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
-import { findControllerProblems, findDiskProblems, findPreviousEntryProblems } from "./node-problem.ts";
+import {
+  findConditionProblems,
+  findControllerProblems,
+  findDiskProblems,
+  findPreviousEntryProblems,
+} from "./node-problem.ts";
 import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
@@ -40,7 +45,9 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
   const staleNodes = findSupersededNodes(nodes);
   return [
-    ...nodes.flatMap((node) => (staleNodes.has(node) ? findPreviousEntryProblems(node) : checkNode(node))),
+    ...nodes.flatMap((node) =>
+      staleNodes.has(node) ? findPreviousEntryProblems(node) : [...findConditionProblems(node), ...checkNode(node)],
+    ),
     ...checkQuorum(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),

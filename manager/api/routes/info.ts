@@ -1,6 +1,6 @@
 import type * as answer from "../../../model/api/responses.ts";
+import { formatConditions } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type ClusterRoute, json, readRoute } from "../call.ts";
@@ -29,17 +29,16 @@ async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   const cluster = view.cluster();
   const nodes = [...view.nodes()];
   const managers = nodes.filter((node) => node.spec.Role === "manager").length;
-  const fullDiskWarnings = nodes.flatMap((node) => {
-    const message = formatFullDiskMessage(node);
-    return message === undefined ? [] : [`WARNING: node ${getHostname(node)}: ${message}`];
-  });
+  const conditionWarnings = nodes.flatMap((node) =>
+    formatConditions(node).map((message) => `WARNING: node ${getHostname(node)}: ${message}`),
+  );
   const controllerWarnings = nodes.flatMap((node) =>
     getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${getHostname(node)}: ${cause}; ${fix}`),
   );
   const warnings = [
     ...(managers === 2 ? [twoManagersWarning] : []),
     ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedulesWarning]),
-    ...[...fullDiskWarnings, ...controllerWarnings].slice(0, maxNodeWarnings),
+    ...[...conditionWarnings, ...controllerWarnings].slice(0, maxNodeWarnings),
   ];
   const info = buildResponse<answer.ClusterInfo>({
     Nodes: nodes.length,

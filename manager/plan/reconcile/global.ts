@@ -1,6 +1,6 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
+import { findCondition } from "../../../model/node/condition.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
@@ -59,8 +59,8 @@ export function reconcileGlobal(
  */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
-  const isDiskFull = node !== undefined && getExhaustedDirectories(node).length > 0;
-  return (!acceptsNewTasks(node) || isDiskFull) && !isPrepared;
+  const rejectsTasks = findCondition(node, ({ rejects }) => rejects === "all") !== undefined;
+  return (!acceptsNewTasks(node) || rejectsTasks) && !isPrepared;
 }
 
 /** Whether tasks may be started on the node now. */

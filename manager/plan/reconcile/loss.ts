@@ -11,6 +11,7 @@ import type { Slot } from "../index/slot.ts";
 import { isPinnedByVolumes, isWaitingForVolumeNode } from "../place/volume-affinity.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { getReplacementTime, isNodeRetained } from "./down-node.ts";
+import { getEvacuationTime, yieldsToReplacement } from "./evacuation.ts";
 import { isBlockedByUnkillableTask } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
 
@@ -30,7 +31,7 @@ export interface ReconcileContext {
 export type ReplacementReason = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
 
 /** The reason why a task must move although its node is up and is still running the task. */
-type Displacement = "drained" | "unfit" | "crowded";
+type Displacement = "drained" | "unfit" | "crowded" | "impaired";
 
 export interface TaskEvaluation {
   readonly task: Task;
@@ -77,6 +78,8 @@ function getLossReason(
   if (node.spec.Availability === "drain" && !staysDuringDrain(service, task, node))
     return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
+  if (getEvacuationTime(task, node, service, view) <= now || yieldsToReplacement(task, node, slot, { service, view }))
+    return "impaired";
   if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
@@ -94,7 +97,7 @@ function lacksEncryption(task: Task, node: Node, view: View): boolean {
 
 /** Whether the task must leave its node, but can keep running until its replacement is running. */
 export function isDisplaced(loss: ReplacementReason | undefined): loss is Displacement {
-  return loss === "drained" || loss === "unfit" || loss === "crowded";
+  return loss === "drained" || loss === "unfit" || loss === "crowded" || loss === "impaired";
 }
 
 /**

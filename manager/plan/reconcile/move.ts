@@ -30,7 +30,10 @@ export function move(
     .map(({ task }) => task);
   const departingTask = displacedTasks.at(-1);
   if (departingTask === undefined) return cancelUnneededMove(evaluations);
-  const isStartFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot);
+  // No user has requested the move from an impaired node, so that move must never stop a task without a replacement.
+  const isImpaired = evaluations.some(({ task, loss }) => task === departingTask && loss === "impaired");
+  const isStartFirst =
+    isImpaired || (startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot));
   if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {

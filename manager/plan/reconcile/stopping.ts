@@ -6,6 +6,7 @@ import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { getReplacementTime } from "./down-node.ts";
+import { getAbandonTime } from "./evacuation.ts";
 
 /*
  * Two tasks in a slot never run concurrently, unless the service uses start-first updates. A new task waits for the old
@@ -40,7 +41,7 @@ export function getPresumedStopTime(task: Task, { service, view }: ServiceContex
   if (node.id === homeId) return never;
   if (node.status.state !== "down") {
     if (homeId !== undefined) return never;
-    return isUnkillable(task) ? 0 : getPresumedKillFailureTime(task);
+    return isUnkillable(task) ? 0 : Math.min(getPresumedKillFailureTime(task), getAbandonTime(task, node, service));
   }
   // Do not wait if the down node is drained, because the user does not expect that node to return. Also never wait
   // indefinitely, because `skein.on-lost=keep` applies only to tasks that should still be running.

@@ -341,6 +341,11 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
   if (key === "older") return { ...before, holdsUpdates: false };
   if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
+  if (key === "hang") return { ...before, runtimeHang: value };
+  if (key === "mesh") return { ...before, meshReach: value === "none" ? "none" : "managers" };
+  if (key === "unreachable") return { ...before, unreachablePeers: value.split(",").filter(Boolean) };
+  if (key === "lossy") return { ...before, lossyPeers: value.split(",").filter(Boolean) };
+  if (key === "memory") return { ...before, isLowOnMemory: value === "low" };
   if (key === "named") return { ...before, genericResources: [...genericResources, ...named] };
   if (key !== "counted") return before;
   const discreteResource = { DiscreteResourceSpec: { Kind: kind, Value: Number(amount) } };

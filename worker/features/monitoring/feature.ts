@@ -1,4 +1,5 @@
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
+import { MemoryMonitor } from "../../io/host/memory-monitor.ts";
 import { UsageRecorder } from "./recorder.ts";
 import { listRunningTasks } from "./sampler.ts";
 
@@ -14,10 +15,11 @@ export function createMonitoringFeature(host: FeatureHost): WorkerFeature {
     running: () => listRunningTasks(host.listTasks()),
     engineDirectory: async () => (await engine.info()).directory,
   });
+  const memory = new MemoryMonitor(host.processes);
   let recording: Promise<void> | undefined;
   return {
     topics: recorder.topics,
-    describe: (description) => ({ ...description, ...recorder.descriptionFields }),
+    describe: (description) => ({ ...description, ...recorder.descriptionFields, ...memory.check() }),
     onSynced() {
       recording ??= recorder.run().catch(host.onFatal);
     },

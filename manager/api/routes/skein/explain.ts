@@ -1,4 +1,6 @@
 import type * as answer from "../../../../model/api/responses.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { formatConditions } from "../../../../model/node/condition-message.ts";
 import type { NodePlacementResult } from "../../../../model/node/fit.ts";
 import { describeOperations } from "../../../../model/operation/describe.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
@@ -20,7 +22,7 @@ export function explainRoutes(): readonly ClusterRoute[] {
 
 async function explainService(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {
   const service = findService(manager.view(), params["id"] ?? "");
-  const Nodes = manager.explain(service).map(convertNodeResult);
+  const Nodes = manager.explain(service).map((result) => convertNodeResult(result, manager.view()));
   const Update = isHeld(service) ? convertUpdate(service) : undefined;
   const Operations = describeOperations(manager.view(), service);
   const RestartLimits = describeRestartLimits(manager.view(), service);
@@ -42,8 +44,20 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   return json(200, Object.assign(explanation, ...additions, Warnings.length > 0 ? { Warnings } : {}));
 }
 
-function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodePlacementResult): answer.NodeEligibility {
-  return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
+function convertNodeResult(
+  { nodeId, hostname, tasks, reasons }: NodePlacementResult,
+  view: View,
+): answer.NodeEligibility {
+  const node = view.node(nodeId);
+  const Conditions = node === undefined ? [] : formatConditions(node);
+  return {
+    NodeID: nodeId,
+    Hostname: hostname,
+    Fits: reasons.length === 0,
+    Tasks: tasks,
+    Reasons: reasons,
+    ...(Conditions.length > 0 && { Conditions }),
+  };
 }
 
 /** `GET /skein/v1/services/{id}/operations`: lists what the service is doing or waiting for. */

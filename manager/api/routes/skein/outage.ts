@@ -1,7 +1,7 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
-import { formatStatusMessage } from "../../../../model/node/full-disk.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";

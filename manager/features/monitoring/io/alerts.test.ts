@@ -143,3 +143,16 @@ test("adds a failed task's masked log only for a webhook that asked for it, and 
   expect(received("/logs")).toContain("Last log lines:\n| ECONNREFUSED 5432 *** *** postgres://app:***@db");
   expect(JSON.stringify([...manager.tables.alert.values()])).not.toContain("ECONNREFUSED");
 });
+
+test("counts the delay of a node condition from its first evidence, and alerts flapping across downtimes", async () => {
+  const alerts = new AlertNotifier(port);
+  await watch(alerts, 10);
+  texts();
+  const conditions = [{ kind: "flapping", since: now - 20_000, detail: "", state: "active" }] as const;
+  manager.put("node", sample.node("n1", "w1", { conditions }));
+  await watch(alerts, 10);
+  expect(texts()).toEqual([]);
+  manager.put("node", { ...lost(), conditions });
+  await watch(alerts, 10);
+  expect(texts()).toEqual(["Node w1 is flapping"]);
+});

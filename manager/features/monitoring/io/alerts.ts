@@ -66,7 +66,8 @@ export class AlertNotifier implements Job {
     const hasAlertDelayElapsed = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= alertDelayMs;
     // Skip the alert delay for a problem that was already sent to some webhook, so that a newly added webhook receives
     // the problem immediately.
-    const shouldAlert = ({ id }: Problem): boolean => notifiedIds.has(id) || hasAlertDelayElapsed(id);
+    const shouldAlert = ({ id, isContinuous, since }: Problem): boolean =>
+      notifiedIds.has(id) || hasAlertDelayElapsed(id) || (isContinuous === true && now - since >= alertDelayMs);
     const lasting = [...problems.values()].filter(shouldAlert);
     const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && hasAlertDelayElapsed(id);
     const notices = findNotices(view(), now);

@@ -14,6 +14,9 @@ const tonesByState: Readonly<Record<LiveNode["state"], Tone>> = {
 
 export function NodeState({ node }: { readonly node: LiveNode }): ReactNode {
   if (node.state === "ready" && node.isDiskFull) return <Badge tone="bad">disk full</Badge>;
+  const condition = node.state === "ready" ? node.conditions?.[0] : undefined;
+  if (condition !== undefined)
+    return <Badge tone={condition.level === "error" ? "bad" : "busy"}>{condition.label}</Badge>;
   if (node.state === "ready" && node.availability !== "active") return <Badge tone="off">{node.availability}</Badge>;
   return <Badge tone={tonesByState[node.state]}>{node.state}</Badge>;
 }

@@ -1,0 +1,70 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
+import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
+import { needsDataPath } from "../../../model/network/requirements.ts";
+import { findCondition, getConditions, type NodeCondition } from "../../../model/node/condition.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
+import type { Mount } from "../../../model/service/spec.ts";
+import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
+import type { Slot } from "../index/slot.ts";
+
+/* Decides which tasks leave a node because of its conditions. */
+
+/** Returns the time from which the task must leave its node, or `never`. */
+export function getEvacuationTime(task: Task, node: Node, service: ConfiguredService, view: View): Instant {
+  if (node.conditions === undefined) return never;
+  const condition = findCondition(
+    node,
+    ({ evacuates }) =>
+      evacuates === "all" ||
+      (evacuates === "networked" &&
+        needsDataPath(task.spec, view, withHttpRoutePorts(service.endpoint.ports, service))),
+  );
+  return getDepartureTime(task, condition, service);
+}
+
+/** Returns the time from which a successor no longer waits for this task, because the node cannot stop any task. */
+export function getAbandonTime(task: Task, node: Node, service: ConfiguredService): Instant {
+  const condition = findCondition(node, ({ evacuates }) => evacuates === "all");
+  return getDepartureTime(task, condition, service);
+}
+
+function getDepartureTime(task: Task, condition: NodeCondition | undefined, service: ConfiguredService): Instant {
+  if (condition === undefined || !isMovable(task, service)) return never;
+  const { onLost } = getServiceSettings(service.spec);
+  return onLost.kind === "replace" ? condition.since + onLost.afterMs : never;
+}
+
+/** Whether the task is on a flapping node, and its replacement already runs on a healthy node. */
+export function yieldsToReplacement(
+  task: Task,
+  node: Node,
+  slot: Slot,
+  { service, view }: { readonly service: ConfiguredService; readonly view: View },
+): boolean {
+  if (findCondition(node, ({ keepsReplacements }) => keepsReplacements) === undefined) return false;
+  if (!isMovable(task, service)) return false;
+  return slot.wanted.some((other) => {
+    const otherNode = other.nodeId && view.node(other.nodeId);
+    const isHealthy = otherNode?.status.state === "ready" && getConditions(otherNode).length === 0;
+    return isHealthy && isAvailable(other) && other.slot === task.slot && other.specVersion === task.specVersion;
+  });
+}
+
+/**
+ * Whether a second copy of the task may start on another node while the task still runs. A writable mount may hold data
+ * that would be left behind or get two writers, so the service must allow the overlap with its update order.
+ */
+function isMovable(task: Task, { spec, attachedTo }: ConfiguredService): boolean {
+  if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || keepsVolumes(spec)) return false;
+  if (!isAssigned(task) || task.release !== undefined || task.spec.RestartPolicy?.Condition === "none") return false;
+  return startsReplacementFirst(spec) || !(task.spec.ContainerSpec.Mounts ?? []).some(mayHoldData);
+}
+
+function mayHoldData({ Source = "", ReadOnly }: Mount): boolean {
+  return Source !== "" && ReadOnly !== true;
+}
