@@ -33,6 +33,7 @@ const diskUsageMargin = 0.05;
  */
 export class ImageCleaner {
   readonly #options: ImageCleanerOptions;
+  #fullCleanup: Promise<void> | undefined;
 
   constructor(options: ImageCleanerOptions) {
     this.#options = options;
@@ -54,8 +55,23 @@ export class ImageCleaner {
     }
   }
 
-  async clean(): Promise<void> {
-    const { engine, pulled, neededImages, limit, usageOf = getDiskUsage, log } = this.#options;
+  /**
+   * Removes all unused images after a pull has run out of space, unless the cleanup is disabled. The space that the pull
+   * needs is unknown, and each further attempt would download the image again. Never rejects.
+   */
+  async removeAllUnused(): Promise<void> {
+    const { limit, log } = this.#options;
+    if (limit() >= 1) return;
+    this.#fullCleanup ??= this.clean(() => 0)
+      .catch((error: unknown) => log("warn", "failed to remove unused images", { reason: getErrorMessage(error) }))
+      .finally(() => {
+        this.#fullCleanup = undefined;
+      });
+    await this.#fullCleanup;
+  }
+
+  async clean(limit: () => number = this.#options.limit): Promise<void> {
+    const { engine, pulled, neededImages, usageOf = getDiskUsage, log } = this.#options;
     if (pulled.size === 0) return;
     const { directory } = await engine.info();
     const before = await usageOf(directory);

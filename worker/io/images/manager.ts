@@ -5,6 +5,7 @@ import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { ServiceId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getEngineImageName, isEngineImageName } from "../../../model/image/engine-name.ts";
 import { pullLabel } from "../../../model/labels/service.ts";
@@ -87,6 +88,8 @@ const stallTimeoutRangeMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 const maxRecordedTagChecks = 1_000;
 /** The delay before retrying a cached image whose nodes are unreachable but not yet marked as down. */
 const cacheRetryMs = 5_000;
+/** The engine reports ENOSPC and EDQUOT only as text. */
+const diskFullPattern = /no space left on device|disk quota exceeded/i;
 
 /**
  * Ensures that task images are present on this node. An image tag is pulled once for each version of a service. If that
@@ -98,6 +101,7 @@ export class ImageManager {
   readonly #clock: Pick<Clock, "now">;
   readonly #puller: ImagePuller;
   readonly #sources: ImageSources | undefined;
+  readonly #removeUnusedImages: () => Promise<void>;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
   /**
    * For each image that was pulled for a task, the time when it was last needed, keyed by image ID. Images that users
@@ -107,7 +111,13 @@ export class ImageManager {
   /** Records the last pull of each service's image tag: the task spec at that time, and whether the pull failed. */
   readonly #tagChecks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
-  constructor(engine: Engine, clock: Pick<Clock, "now">, createSources?: ImageSourceFactory) {
+  constructor(
+    engine: Engine,
+    clock: Pick<Clock, "now">,
+    createSources?: ImageSourceFactory,
+    removeUnusedImages: () => Promise<void> = async () => {},
+  ) {
+    this.#removeUnusedImages = removeUnusedImages;
     this.#engine = engine;
     this.#clock = clock;
     const onNewImage = (id: string): void => void this.pulled.set(id, clock.now());
@@ -133,10 +143,26 @@ export class ImageManager {
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
     if (pushedImage !== undefined) {
       const { pushed } = assertPresent(this.#sources, "the image store");
-      if (id === undefined) await pushed.pull({ image, digest: pushedImage }, signal, onStatus);
-    } else if (id === undefined) return onStatus(await this.#pullMissingImage(context));
+      if (id === undefined)
+        await this.#retryIfDiskFull(signal, () => pushed.pull({ image, digest: pushedImage }, signal, onStatus));
+    } else if (id === undefined)
+      return onStatus(await this.#retryIfDiskFull(signal, () => this.#pullMissingImage(context)));
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
     onStatus({});
+  }
+
+  /** If the pull runs out of space, removes the unused images. Then pulls again if any image was removed. */
+  async #retryIfDiskFull<Result>(signal: AbortSignal, pull: () => Promise<Result>): Promise<Result> {
+    // The cleanup for a concurrent pull may remove the images first.
+    const imagesBefore = [...this.pulled.keys()];
+    try {
+      return await pull();
+    } catch (error) {
+      if (signal.aborted || !diskFullPattern.test(getErrorMessage(error))) throw error;
+      await abortable(this.#removeUnusedImages(), signal);
+      if (imagesBefore.every((id) => this.pulled.has(id))) throw error;
+      return await pull();
+    }
   }
 
   /** Inspects the image. Concurrent tasks share one request. */
@@ -166,7 +192,9 @@ export class ImageManager {
     const image = task.spec.ContainerSpec.Image;
     let retryStatus: PullStatus = {};
     let fallbackStatus: PullStatus = {};
+    let cacheFailure = "";
     const onCacheFailure = (reason: string): void => {
+      cacheFailure = reason;
       fallbackStatus = { warning: `pulled from the registry, because the image cache failed: ${reason}` };
     };
     for (let stallCount = 0; ; ) {
@@ -200,8 +228,11 @@ export class ImageManager {
           await wait(cacheRetryMs, signal);
           continue;
         }
-        if (!(error instanceof PullTimeoutError))
-          throw new EngineError("refused", describeMissingImage(task, error), error);
+        if (!(error instanceof PullTimeoutError)) {
+          // The cache would have the image even if the registry is unavailable, so a full disk is the cause to fix.
+          const cause = diskFullPattern.test(cacheFailure) ? new Error(cacheFailure) : error;
+          throw new EngineError("refused", describeMissingImage(task, cause), error);
+        }
         stallCount += 1;
         retryStatus = { warning: `restarted the pull of ${image}: ${error.message}` };
         onStatus(retryStatus);
@@ -237,12 +268,14 @@ export class ImageManager {
     try {
       const backoff = this.#puller.backoffFor(task);
       if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
-      await this.#puller.pull(task, id, {
-        signal,
-        responseTimeoutMs: responseTimeoutMs[useShortTimeout ? "short" : "newVersion"],
-        stallMs: stallTimeoutRangeMs.first,
-        onProgress: (progress) => onStatus({ progress }),
-      });
+      await this.#retryIfDiskFull(signal, () =>
+        this.#puller.pull(task, id, {
+          signal,
+          responseTimeoutMs: responseTimeoutMs[useShortTimeout ? "short" : "newVersion"],
+          stallMs: stallTimeoutRangeMs.first,
+          onProgress: (progress) => onStatus({ progress }),
+        }),
+      );
     } catch (error) {
       if (signal.aborted) throw error;
       // Ping the engine to distinguish an engine outage from a registry outage. The ping throws if the engine is

@@ -6,6 +6,7 @@ import { findRegistryDigest } from "../../engine/docker/images.ts";
 import type { PullRequest } from "../../engine/engine.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { taskWith } from "../../test/sample.ts";
+import { ImageCleaner } from "./cleaner.ts";
 import { ImageManager, type PullStatus } from "./manager.ts";
 
 interface ScriptedPull extends PullRequest {
@@ -204,4 +205,61 @@ test.each([
   ],
 ])("finds the registry digest of %s", (_, inspection, digest) => {
   expect(findRegistryDigest("docker.io/library/app:1", inspection)).toBe(digest);
+});
+
+describe("when a pull runs out of space", () => {
+  const noSpace = "write /blob: no space left on device";
+
+  function addUnusedImage(limit = 0.85, sources = undefined): void {
+    images = new ImageManager(engine, { now: () => 0 }, sources, () => cleaner.removeAllUnused());
+    const cleaner = new ImageCleaner({
+      engine,
+      pulled: images.pulled,
+      neededImages: () => new Set([image]),
+      limit: () => limit,
+      usageOf: async () => 0.5,
+      log: () => undefined,
+    });
+    engine.images.add("old:1");
+    images.pulled.set("sha256:old:1", 0);
+  }
+
+  test.each(["missing", "outdated"])("removes unused images, and pulls again if the image is %s", async (state) => {
+    addUnusedImage();
+    if (state === "outdated") engine.images.add(image);
+    const tasks = [await startTask(), await startTask()];
+    engine.pulls[0].fail(noSpace);
+    await pass();
+    engine.pulls[1].finish();
+    await pass();
+    for (const task of tasks) expect(task).toMatchObject({ outcome: "ready", statuses: [{}] });
+    expect([...engine.images]).toEqual([image]);
+  });
+
+  test("pulls from the cache again while the registry is unavailable", async () => {
+    const pull = async (_task, _signal, _onStatus, onFailure) => {
+      if (!engine.images.has("old:1")) return "pulled";
+      onFailure(noSpace);
+      return "absent";
+    };
+    addUnusedImage(0.85, () => ({ cache: { pull, getEngineName: () => undefined } }));
+    const task = await startTask();
+    engine.pulls[0].fail("connection refused");
+    await pass();
+    expect(task.outcome).toBe("ready");
+  });
+
+  test.each([
+    ["the image still does not fit", 0.85, 2, []],
+    ["the cleanup is disabled", 1, 1, ["old:1"]],
+  ])("reports the cause if %s", async (_, limit, attempts, remaining) => {
+    addUnusedImage(limit);
+    const task = await startTask();
+    for (let attempt = 0; attempt < attempts; attempt += 1) {
+      engine.pulls[attempt].fail(noSpace);
+      await pass();
+    }
+    expect(task.outcome).toContain(noSpace);
+    expect([...engine.images]).toEqual(remaining);
+  });
 });
