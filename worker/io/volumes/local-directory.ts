@@ -6,6 +6,7 @@ import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import { requireDisk } from "../../engine/volumes/own-disk.ts";
+import { raiseOomScoreScript } from "../host/oom-score.ts";
 
 /*
  * Validates volume directories, and restricts commands to them. External programs such as rsync and restic must access
@@ -80,7 +81,8 @@ function getReplacementPath(directory: string): string {
   return join(dirname(directory), "skein-empty");
 }
 
-const confinementScript = `set -e
+const confinementScript = `${raiseOomScoreScript}
+set -e
 directory=$1 options=$2
 shift 2
 mount --no-mtab --bind "$directory" "$directory"

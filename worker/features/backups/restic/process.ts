@@ -3,6 +3,7 @@ import { createInterface } from "node:readline";
 import type { Duplex, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
 import { abortable } from "../../../../base/io/abortable.ts";
+import { raiseOomScoreScript } from "../../../io/host/oom-score.ts";
 
 export type ChunkWriter = (chunk: Uint8Array) => Promise<void>;
 
@@ -49,7 +50,12 @@ const holdInputOpenScript = [
 export async function runSupervisedProcess(request: ProcessRequest): Promise<number> {
   const { argv, env, cwd, input, output, signal } = request;
   signal.throwIfAborted();
-  const script = [stopWithParentScript, ...(input ? [holdInputOpenScript] : []), 'exec "$@" 3<&-'].join("\n");
+  const script = [
+    stopWithParentScript,
+    ...(input ? [holdInputOpenScript] : []),
+    raiseOomScoreScript,
+    'exec "$@" 3<&-',
+  ].join("\n");
   const child = spawn("/bin/sh", ["-c", script, "sh", ...(input ? [input.fifo] : []), ...argv], {
     env,
     cwd,
