@@ -1,9 +1,10 @@
 import { type ChildProcess, execFile, type StdioOptions, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { getErrorMessage } from "../../base/error.ts";
+import { watchForHang } from "./hang-watchdog.ts";
 import { sendCommand } from "./runtime-api.ts";
 
 export interface HaproxyProcessOptions {
@@ -14,6 +15,9 @@ export interface HaproxyProcessOptions {
   readonly runDirectory: string;
   /** The unprivileged user that HAProxy runs as. If absent, it runs as the current user. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;
+  /** See `watchForHang`. */
+  readonly hangTimeoutMs?: number | undefined;
+  readonly log: (message: string) => void;
 }
 
 /** `PF_KTHREAD` in the flags of `/proc/PID/stat`. */
@@ -37,6 +41,7 @@ export class HaproxyProcess {
   readonly #pidFile: string;
   readonly #options: HaproxyProcessOptions;
   #version: string | undefined;
+  #lastWorker: number | undefined;
 
   constructor(options: HaproxyProcessOptions) {
     this.#options = options;
@@ -82,7 +87,7 @@ export class HaproxyProcess {
    * running. The master ignores signals during a reload. The reload is complete once the master's socket responds.
    */
   async waitUntilSettled(): Promise<number | undefined> {
-    await waitUntil(
+    await this.#waitOrKill(
       "respond",
       async () => (await this.findMaster()) === undefined || (await this.listWorkers().catch(() => [])).length > 0,
     );
@@ -103,12 +108,63 @@ export class HaproxyProcess {
     }
     return await waitUntil("load its configuration", async () => {
       const worker = await this.findWorker();
+      if (worker === undefined && master !== undefined) return await this.startOrReload(); // HAProxy died during the reload.
       return worker !== undefined && !previousWorkers.includes(worker) && worker;
     });
   }
 
-  /** Returns the PID of the worker that accepts new connections. */
+  /**
+   * Returns the PID of the worker that accepts new connections, or undefined if HAProxy is not running. Kills HAProxy if it
+   * hangs, because a reload needs the old worker to hand over its sockets. Throws if HAProxy is too busy to respond.
+   */
   async findWorker(): Promise<number | undefined> {
+    const worker = await this.#waitOrKill(
+      "respond",
+      async () => (await this.#queryWorker()) ?? ((await this.findMaster()) === undefined ? undefined : false),
+    );
+    const isFirst = worker !== undefined && this.#lastWorker === undefined;
+    this.#lastWorker = worker ?? this.#lastWorker;
+    if (isFirst) await this.#copyOomScore();
+    return worker;
+  }
+
+  /** HAProxy inherits skeind's OOM score, but may have been started before an upgrade changed that score. */
+  async #copyOomScore(): Promise<void> {
+    try {
+      const score = await readFile("/proc/self/oom_score_adj", "utf8");
+      for (const pid of await this.#listProcesses()) {
+        const file = `/proc/${pid}/oom_score_adj`;
+        if ((await readFile(file, "utf8")) !== score) await writeFile(file, score);
+      }
+    } catch (error) {
+      this.#options.log(`failed to protect HAProxy from the OOM killer: ${getErrorMessage(error)}`);
+    }
+  }
+
+  /** Like `waitUntil`, but kills all processes of the proxy if they hang. `probe` must succeed once they are gone. */
+  #waitOrKill<Result>(action: string, probe: () => Promise<Result | false>): Promise<Result> {
+    return watchForHang(waitUntil(action, probe), {
+      timeoutMs: this.#options.hangTimeoutMs,
+      listPids: () => this.#listProcesses(),
+      onHang: async (hungPids) => {
+        this.#options.log("killing HAProxy, because it hangs");
+        for (const pid of hungPids) sendSignal(pid, "SIGKILL");
+        for (const pid of hungPids) await waitUntil("exit", async () => !(await this.#isRunning(pid)));
+      },
+    });
+  }
+
+  /** Returns the master and its workers. Includes the last worker that responded, which can outlive the master. */
+  async #listProcesses(): Promise<readonly number[]> {
+    const master = await this.findMaster();
+    const children = await readFile(`/proc/${master}/task/${master}/children`, "utf8").catch(() => "");
+    const pids: number[] = [];
+    for (const pid of new Set([master, this.#lastWorker, ...(children.match(/\d+/g) ?? []).map(Number)]))
+      if (pid !== undefined && (await this.#isRunning(pid))) pids.push(pid);
+    return pids;
+  }
+
+  async #queryWorker(): Promise<number | undefined> {
     const info = await sendCommand(this.runtimeSocket, "show info").catch(() => "");
     this.#version = /^Version: (\d+\.\d+)/m.exec(info)?.[1] ?? this.#version;
     const pid = /^Pid: (\d+)$/m.exec(info)?.[1];
@@ -123,7 +179,7 @@ export class HaproxyProcess {
     const master = await this.findMaster();
     if (master === undefined) return;
     const worker = await this.findWorker();
-    await waitUntil("stop", async () => {
+    await this.#waitOrKill("stop", async () => {
       // A master that has only just started or reloaded can exit before its worker, which still listens on the ports.
       if ((await this.findMaster()) === undefined) return worker === undefined || !(await this.#isRunning(worker));
       sendSignal(master, "SIGTERM"); // Resend the signal on every poll, because the master ignores signals during a reload.

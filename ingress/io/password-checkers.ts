@@ -10,18 +10,22 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { getErrorMessage } from "../../base/error.ts";
 import type { Rejection } from "../../model/http/node-status.ts";
 import { getCheckerLinkFile, getPasswordDirectory, renderCheckerConfig } from "../password-check.ts";
 import type { ProxyRoute } from "../proxy-state.ts";
+import { watchForHang } from "./hang-watchdog.ts";
 import { type HaproxyProcessOptions, sendSignal, startBackgroundHaproxy } from "./haproxy-process.ts";
+import { sendCommand } from "./runtime-api.ts";
 
-interface PasswordCheckerOptions extends Pick<HaproxyProcessOptions, "binary" | "user" | "runDirectory"> {
+interface PasswordCheckerOptions extends Omit<HaproxyProcessOptions, "configFile"> {
   readonly configDirectory: string;
-  readonly log: (message: string) => void;
 }
 
 const pollIntervalMs = 20;
+const probeIntervalMs = 10_000;
+const probeRetryMs = 1_000;
 /** The minimum time between two starts of a checker that exits before it has loaded its users. */
 const restartDelayMs = 10_000;
 
@@ -38,6 +42,8 @@ export class PasswordCheckers {
   readonly #failures = new Map<string, { readonly reason: string; readonly retryAt: number }>();
   /** The running checkers that this process has started. Their command line is unreadable while they start. */
   readonly #childPids = new Set<number>();
+  /** The checkers that are being probed, or were probed recently. */
+  readonly #probedCheckers = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: PasswordCheckerOptions) {
@@ -79,6 +85,37 @@ export class PasswordCheckers {
     return [...new Set(this.#checkersByRoute.values())].every(
       (checker) => !this.#needsStart(checker) && !(this.#failures.has(checker) && existsSync(this.#getSocket(checker))),
     );
+  }
+
+  /** Probes the checkers in the background, and kills a checker that hangs. `isHealthy` then returns false. */
+  probe(): void {
+    for (const checker of this.#checkersByRoute.values()) {
+      if (this.#probedCheckers.has(checker) || !existsSync(this.#getSocket(checker))) continue;
+      this.#probedCheckers.add(checker);
+      void this.#killIfHung(checker)
+        .catch((error: unknown) => this.#options.log(`failed to probe a password checker: ${getErrorMessage(error)}`))
+        .then(() => sleep(probeIntervalMs, undefined, { ref: false }))
+        .then(() => this.#probedCheckers.delete(checker));
+    }
+  }
+
+  async #killIfHung(checker: string): Promise<void> {
+    const pid = this.#findProcess(checker);
+    if (pid === undefined) return;
+    const isRunning = (): boolean => this.#findProcess(checker) === pid;
+    const awaitResponse = async (): Promise<void> => {
+      // A request without credentials needs no hash. The connection fails while the checker's queue is full.
+      const send = () => sendCommand(this.#getSocket(checker), "GET / HTTP/1.0\n").catch(() => undefined);
+      while (isRunning() && (await send()) === undefined) await sleep(probeRetryMs, undefined, { ref: false });
+    };
+    await watchForHang(awaitResponse(), {
+      timeoutMs: this.#options.hangTimeoutMs,
+      listPids: async () => (isRunning() ? [pid] : []),
+      onHang: () => {
+        this.#options.log("killing a password checker, because it hangs");
+        sendSignal(pid, "SIGKILL");
+      },
+    });
   }
 
   /** Returns the routes whose checker has neither loaded its users nor failed. */

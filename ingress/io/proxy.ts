@@ -41,13 +41,12 @@ import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 
 export interface ProxyOptions
   extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
-    Pick<HaproxyProcessOptions, "binary" | "user"> {
+    Pick<HaproxyProcessOptions, "binary" | "user" | "hangTimeoutMs" | "log"> {
   /**
    * The directory for the proxy's files. It should be on a memory-backed file system, and HAProxy's user must have
    * access to it.
    */
   readonly directory: string;
-  readonly log: (message: string) => void;
 }
 
 type RouteOrCertificate = ProxyRoute | ProxyCertificate;
@@ -88,7 +87,7 @@ export class IngressProxy {
     this.#files = new ProxyFiles(options.directory, options.user);
     const { configDirectory, configFile, runDirectory } = this.#files;
     this.#passwordCheckers = new PasswordCheckers({ ...options, configDirectory, runDirectory });
-    this.#process = new HaproxyProcess({ binary: options.binary, user: options.user, configFile, runDirectory });
+    this.#process = new HaproxyProcess({ ...options, configFile, runDirectory });
     this.#updates = new HaproxyUpdates(this.#process, options.log);
     this.#accessLog = new AccessLog(this.#process.runtimeSocket);
     this.#appliedSnapshot = this.#files.loadApplied();
@@ -126,6 +125,7 @@ export class IngressProxy {
    * proxy.
    */
   async isHealthy(): Promise<boolean> {
+    this.#passwordCheckers.probe();
     return this.#passwordCheckers.isHealthy() && (await this.#isWorkerCurrent());
   }
 
