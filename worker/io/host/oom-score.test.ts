@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
+import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { runSupervisedProcess } from "../../features/backups/restic/process.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
 import { runInVolume } from "../volumes/process.ts";
@@ -14,7 +15,7 @@ test("gives backup commands the highest OOM score", async ({ signal }) => {
   expect(lines).toEqual(["1000"]);
 });
 
-test.runIf(process.getuid?.() === 0)("gives commands in a volume the highest OOM score", async ({ signal }) => {
+test.runIf(hasMountNamespaces)("gives commands in a volume the highest OOM score", async ({ signal }) => {
   const directory = mkdtempSync(`${tmpdir()}/skein-oom-`);
   onTestFinished(() => rmSync(directory, { recursive: true }));
   expect(await runInVolume(directory as VolumeDirectory, argv, signal)).toBe("1000\n");
