@@ -202,6 +202,7 @@ class WorkerImpl implements Worker {
     this.#imageStore = this.#features.find(({ imageStore }) => imageStore !== undefined)?.imageStore;
     this.#actions = new ContainerActions({
       createImageSources: this.#imageStore?.createSources,
+      removeUnusedImages: () => this.#imageCleaner.removeAllUnused(),
       nodeId,
       engine,
       clock,

@@ -36,6 +36,8 @@ export interface ContainerActionsOptions {
   readonly socket: string;
   readonly log: Log;
   readonly createImageSources?: ImageSourceFactory | undefined;
+  /** Called when a pull runs out of space. */
+  readonly removeUnusedImages?: () => Promise<void>;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
   /** Whether a restore is replacing the volume's data. */
@@ -65,7 +67,8 @@ export class ContainerActions {
 
   constructor(options: ContainerActionsOptions) {
     this.#options = options;
-    this.images = new ImageManager(options.engine, options.clock, options.createImageSources);
+    const { createImageSources, removeUnusedImages } = options;
+    this.images = new ImageManager(options.engine, options.clock, createImageSources, removeUnusedImages);
     this.networks = new NetworkManager(options.engine);
     this.taskFiles = new TaskFiles(options.directories);
     this.volumes = new VolumeManager(options.engine, options.log);
