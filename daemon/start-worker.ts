@@ -97,6 +97,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
     });
     return {
       managers: () => worker.managers(),
+      leader: () => worker.leader(),
       attachedTask: (task, targets, signal) => worker.attachedTask(task, targets, signal),
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reportContainer: (container) => worker.reportContainer(container),

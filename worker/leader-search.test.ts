@@ -279,3 +279,35 @@ describe("when the leader's host disappears", () => {
     expect(search(new LeaderSearch([...names, "live"], createFixedRandom(0)), hosts, 0)).toBe(6 * 200 + 20);
   });
 });
+
+describe("relayed attempts", () => {
+  function redirectedAt(now: number): LeaderSearch {
+    const leaderSearch = searching(["a", "b", "c"]);
+    expect([0, 200].flatMap((at) => getDialedAddresses(leaderSearch, at))).toEqual(["a", "b"]);
+    leaderSearch.markRefused("b", "a", now);
+    return leaderSearch;
+  }
+
+  test("gives the direct attempt time to succeed", () => {
+    expect(getDialedAddresses(redirectedAt(210), 210)).toEqual(["c"]);
+  });
+
+  test("dials a silent leader through one follower at a time", () => {
+    const leaderSearch = redirectedAt(400);
+    expect(getDialedAddresses(leaderSearch, 400)).toEqual(["a via b", "c"]);
+    leaderSearch.markRefused("c", "a", 410);
+    expect(getDialedAddresses(leaderSearch, 410)).toEqual([]);
+    leaderSearch.markRefused("c", "a", 2_400);
+    expect(getDialedAddresses(leaderSearch, 2_400)).toContain("a via c");
+  });
+
+  test("prefers the direct connection again after a relayed session has ended", () => {
+    const leaderSearch = redirectedAt(400);
+    getDialedAddresses(leaderSearch, 400);
+    for (const address of ["a", "c"]) leaderSearch.markCanceled(address, 450);
+    leaderSearch.markFailed("a via b", 9_000, { hasResponded: true });
+    leaderSearch.begin(9_000);
+    leaderSearch.markRefused("c", "a", 9_010);
+    expect(getDialedAddresses(leaderSearch, 9_010)).toEqual(["a"]);
+  });
+});

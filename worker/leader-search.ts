@@ -1,6 +1,7 @@
 import { backoffDelay, withJitter } from "../base/backoff.ts";
 import type { Random } from "../base/clock.ts";
 import { never } from "../base/clock.ts";
+import { formatRelayedAddress, parseManagerAddress } from "../proto/leader-relay.ts";
 
 /** A manager to connect to, and how long to wait for its welcome message. */
 export interface DialRequest {
@@ -20,6 +21,8 @@ interface DialState {
   /** No other manager is dialed before this time, unless the connection attempt to this manager ends first. */
   exclusiveUntil: number;
   endedAt: number;
+  /** The start of the oldest attempt since this manager last responded. An open session counts as an attempt. */
+  unansweredSince: number;
   /**
    * A random tie-breaker that is chosen again for each search. Without it, all workers that lost the same leader would
    * dial the same follower first.
@@ -40,6 +43,10 @@ export class LeaderSearch {
   #knownAddresses: readonly string[];
   #hint: string | undefined;
   #confirmedLeader: string | undefined;
+  /** The relayed address to dial next. */
+  #relayed: string | undefined;
+  /** The latest relayed attempt. */
+  #lastRelayed: { readonly state: DialState; readonly at: number } | undefined;
   /** The start time of the current or most recent search. */
   #startedAt = Number.NEGATIVE_INFINITY;
   #leaderFoundAt: number | undefined;
@@ -68,6 +75,7 @@ export class LeaderSearch {
    * delayed by a random fraction of `spreadMs`.
    */
   begin(now: number, spreadMs = 0): void {
+    this.#relayed = undefined;
     const readyAt = now + this.#random.fraction() * spreadMs;
     this.#staggerMs = Math.min(Math.max(staggerMs.other, spreadMs / 2), staggerMs.many);
     this.#timeoutMs = Math.max(timeoutMs.first, spreadMs * 2);
@@ -76,6 +84,9 @@ export class LeaderSearch {
       state.tieBreaker = this.#random.fraction();
       if (shouldKeepBackoff) state.readyAt = Math.max(state.readyAt, readyAt);
       else Object.assign(state, { failures: 0, timeouts: 0, readyAt });
+      // Each search tries the direct connection first, because the link may have been repaired. There is no time
+      // for that if a relayed session has already missed heartbeats.
+      if (!state.busy && this.#lastRelayed?.state.busy !== true) state.unansweredSince = never;
     }
     if (shouldKeepBackoff) return;
     this.#leaderFoundAt = undefined;
@@ -87,6 +98,7 @@ export class LeaderSearch {
    * event.
    */
   next(now: number): DialStep {
+    if (this.#relayed !== undefined) return this.#dialRelayed(this.#relayed, now);
     const idleManagers = this.#candidates().filter(([, { busy }]) => !busy);
     const readyAt = Math.min(never, ...idleManagers.map(([, state]) => state.readyAt));
     const wakeAt = Math.max(readyAt, this.#getNextDialTime());
@@ -94,13 +106,26 @@ export class LeaderSearch {
     const ready = idleManagers.filter(([, state]) => state.readyAt <= now);
     const [address, state] = ready.reduce((left, right) => (this.#shouldDialBefore(right, left) ? right : left));
     const delayMs = address === this.#confirmedLeader ? staggerMs.certain : this.#staggerMs;
-    Object.assign(state, { busy: true, exclusiveUntil: now + delayMs });
+    Object.assign(state, {
+      busy: true,
+      exclusiveUntil: now + delayMs,
+      unansweredSince: Math.min(state.unansweredSince, now),
+    });
     if (address === this.#hint) this.#hint = undefined;
     this.#confirmedLeader = undefined;
     return {
       dial: { address, timeoutMs: backoffDelay({ first: this.#timeoutMs, max: timeoutMs.most }, state.timeouts) },
       wakeAt: now,
     };
+  }
+
+  /** A relayed attempt delays no other attempt, because the leader may be dead. */
+  #dialRelayed(address: string, now: number): DialStep {
+    const state = this.#getState(address);
+    state.busy = true;
+    this.#relayed = undefined;
+    this.#lastRelayed = { state, at: now };
+    return { dial: { address, timeoutMs: this.#timeoutMs }, wakeAt: now };
   }
 
   /** Replaces the known managers with the list that the leader sent. An empty list is ignored. */
@@ -147,9 +172,26 @@ export class LeaderSearch {
     Object.assign(this.#getState(address), { busy: false, endedAt: now });
   }
 
-  /** Records that the manager is not the leader, is unreachable, or has closed the session. */
-  markFailed(address: string, now: number): void {
+  /**
+   * Records that the manager is not the leader. If it names a leader that does not respond to this node, the next
+   * attempt goes to that leader through the manager.
+   */
+  markRefused(address: string, leader: string | undefined, now: number): void {
+    this.markFailed(address, now, { hasResponded: true });
+    if (leader === undefined || leader === address) return;
+    this.hint(leader);
+    const isUnreachable = now - this.#getState(leader).unansweredSince >= 2 * this.#staggerMs;
+    // Two attempts that reach the leader together would end each other's sessions.
+    const isRelaying = this.#lastRelayed?.state.busy === true && now - this.#lastRelayed.at < relayStaggerMs;
+    if (!isUnreachable || isRelaying || parseManagerAddress(address).relay !== undefined) return;
+    const relayed = formatRelayedAddress(leader, address);
+    if (!this.#getState(relayed).busy) this.#relayed = relayed;
+  }
+
+  /** Records that the manager is unreachable, or that its session has ended. */
+  markFailed(address: string, now: number, { hasResponded = false } = {}): void {
     const state = this.#getState(address);
+    if (hasResponded) state.unansweredSince = never;
     // Retry frequently at first, because a new leader marks nodes as down if they reconnect late. Later, retry less
     // often to reduce the load on the managers.
     const maxRetryMs = now - this.#startedAt < fastRetryPeriodMs ? retryMs.urgent : retryMs.most;
@@ -196,6 +238,7 @@ export class LeaderSearch {
       busy: false,
       exclusiveUntil: distantPast,
       endedAt: distantPast,
+      unansweredSince: never,
       tieBreaker: 0,
       readyAt: distantPast,
       failures: 0,
@@ -227,5 +270,7 @@ const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;
  */
 const fastRetryPeriodMs = 10_000;
 const hintDelayMs = 100;
+/** How long a relayed attempt may take before another follower is tried as well. */
+const relayStaggerMs = 2_000;
 /** A session that lasts at least this long resets the backoff. */
 const stableSessionMs = 2_000;

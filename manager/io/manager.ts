@@ -26,6 +26,7 @@ import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
 import { callOnce, channelOptions } from "./rpc/calls.ts";
 import { serveChannelConnection } from "./rpc/channel-connection.ts";
+import { relayToLeader } from "./rpc/leader-relay.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./rpc/listener.ts";
 import { addServices } from "./rpc/services.ts";
 import type { Trust } from "./rpc/trust.ts";
@@ -131,16 +132,14 @@ export class Manager {
       random,
       credentials: () => trust.credentials,
     });
-    const listener = await ManagerListener.open(
-      options.listenAddress,
-      trust,
-      createServerForCaller,
-      (socket) => relays.handle(socket),
-      (socket) =>
+    const listener = await ManagerListener.open(options.listenAddress, trust, createServerForCaller, {
+      onApiRelay: (socket) => relays.handle(socket),
+      onChannel: (socket) =>
         void serveChannelConnection(socket, access, () =>
           current.manager === undefined ? undefined : current.manager.#leader,
         ),
-    );
+      onLeaderRelay: (socket) => relayToLeader(socket, access, current.manager?.raft.status().leaderAddress),
+    });
     try {
       options.onListening?.(listener.server);
       const raft = await startRaft(buildRaftOptions(options, store));

@@ -32,6 +32,8 @@ const flagged = {
   standby: { flag: "hasStandby", name: "standby copies" },
   /** An older worker can run a one-off task, but cannot pass the end of the input to its command. */
   oneOffTasks: { flag: "hasOneOffTasks", name: "one-off tasks" },
+  /** An older leader would store the follower's address as the address of a relayed node. */
+  leaderRelay: { flag: "hasLeaderRelay", name: "relayed sessions" },
 } as const satisfies Record<string, { flag: string; name: string }>;
 
 /** These capabilities have no flag in skeind's description. A part of the running worker reports a field instead. */

@@ -7,6 +7,7 @@ import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
 import { connectChannelSocket } from "../../manager/io/rpc/channel-socket.ts";
 import type { Trust } from "../../manager/io/rpc/trust.ts";
+import { parseManagerAddress } from "../../proto/leader-relay.ts";
 import { managers as managersRpc } from "../../proto/rpc.ts";
 import type { MemoryCredentials } from "../autolock/memory-credentials.ts";
 import { Autolock } from "../autolock/reconciler.ts";
@@ -369,7 +370,13 @@ export class Member {
 
   #getLeaderCallSettings(signal: AbortSignal): LeaderCallSettings {
     const credentials = () => this.trust.channel();
-    return { addresses: this.managerAddresses(), credentials, signal, leaderWaitMs: leaderTimeoutMs };
+    // If the worker reaches the leader only through a follower, other calls need that route too.
+    const leader = this.#worker?.leader() ?? "";
+    const addresses = [
+      ...(parseManagerAddress(leader).relay === undefined ? [] : [leader]),
+      ...this.managerAddresses(),
+    ];
+    return { addresses, credentials, signal, leaderWaitMs: leaderTimeoutMs };
   }
 
   /** Returns the addresses of the other managers, or this node's own address if no other manager is known. */

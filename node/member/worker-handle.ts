@@ -30,7 +30,7 @@ interface WorkerContext {
 
 /** A handle to the running worker. */
 export interface WorkerHandle
-  extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "keepBlobCopy"> {
+  extends Pick<Worker, "leader" | "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "keepBlobCopy"> {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
   /** Moves the worker's session to the given leader. Called when this node's Raft instance detects a new leader. */

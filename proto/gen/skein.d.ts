@@ -1974,6 +1974,9 @@ export namespace skein {
             /** Hello inventoryFollows. */
             inventoryFollows: boolean;
 
+            /** Hello relay. */
+            relay: string;
+
             /**
              * Creates a new Hello instance using the specified properties.
              * @param [properties] Properties to set
@@ -2033,6 +2036,9 @@ export namespace skein {
 
                 /** Hello inventoryFollows */
                 inventoryFollows?: (boolean|null);
+
+                /** Hello relay */
+                relay?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

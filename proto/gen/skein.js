@@ -4705,6 +4705,7 @@ export const skein = $root.skein = (() => {
              * @property {Array.<string>|null} [topics] Hello topics
              * @property {boolean|null} [incremental] Hello incremental
              * @property {boolean|null} [inventoryFollows] Hello inventoryFollows
+             * @property {string|null} [relay] Hello relay
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -4795,6 +4796,14 @@ export const skein = $root.skein = (() => {
             Hello.prototype.inventoryFollows = false;
 
             /**
+             * Hello relay.
+             * @member {string} relay
+             * @memberof skein.v1.Hello
+             * @instance
+             */
+            Hello.prototype.relay = "";
+
+            /**
              * Creates a new Hello instance using the specified properties.
              * @function create
              * @memberof skein.v1.Hello
@@ -4842,6 +4851,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.incremental);
                 if (message.inventoryFollows != null && $Object.hasOwnProperty.call(message, "inventoryFollows") && message.inventoryFollows !== false)
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.inventoryFollows);
+                if (message.relay != null && $Object.hasOwnProperty.call(message, "relay") && message.relay !== "")
+                    writer.uint32(/* id 8, wireType 2 =*/66).string(message.relay);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4945,6 +4956,15 @@ export const skein = $root.skein = (() => {
                                 message.inventoryFollows = value;
                             else
                                 delete message.inventoryFollows;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.relay = value;
+                            else
+                                delete message.relay;
                             continue;
                         }
                     }

@@ -72,6 +72,8 @@ export class Session {
   #periodMs: number;
   /** Resolves when the changes caused by the worker's last message are committed. */
   #lastCommit: Promise<void> = Promise.resolve();
+  /** The address of the follower that relays this session. Empty for a direct connection. */
+  #relay = "";
   #isHelloAccepted = false;
   #isBufferFull = false;
   #hasEnded = false;
@@ -108,7 +110,7 @@ export class Session {
 
   /** The node's status while this session is open and the node can run tasks. */
   protected get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
-    return { state: "ready", message: "" };
+    return { state: "ready", message: this.#relay && `connected to the leader through the manager at ${this.#relay}` };
   }
 
   /** Sends the worker its changed assignments. Called after every entry that may affect the worker. */
@@ -198,7 +200,9 @@ export class Session {
     }
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = hello.description ?? undefined;
-    const address = getAddress(this.#call.getPeer());
+    this.#relay = sanitizeText(hello.relay ?? "");
+    // A relayed connection comes from the follower's address, so the node keeps its stored address.
+    const address = this.#relay === "" ? getAddress(this.#call.getPeer()) : undefined;
     this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
@@ -237,7 +241,7 @@ export class Session {
   #buildNodeStatus(report: {
     readonly description?: Uint8Array | undefined;
     readonly dataPathAddress?: string;
-    readonly address?: string;
+    readonly address?: string | undefined;
     readonly unable?: string;
   }): Observation {
     const description = report.description?.length ? parseDescription(report.description) : undefined;

@@ -1,5 +1,5 @@
 import type { EventEmitter } from "node:events";
-import * as grpc from "@grpc/grpc-js";
+import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
@@ -11,6 +11,7 @@ import {
   isServiceError,
   toServiceError,
 } from "../../../proto/grpc-error.ts";
+import { dialManager } from "../../../proto/leader-relay.ts";
 import { channelNames } from "./trust.ts";
 
 /** Options for all gRPC clients and servers between nodes. */
@@ -37,7 +38,7 @@ export interface CallSettings {
 
 /** Creates a client for one address. The server's certificate must contain the cluster's common name. */
 export function createClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
-  return new grpc.Client(address, credentials, {
+  return dialManager(address, credentials, {
     ...channelOptions,
     ...channelNames,
     // Ignore any HTTP proxy configured in the environment. Such a proxy is meant for internet access and cannot reach

@@ -16,8 +16,7 @@ export async function serveChannelConnection(
   getLeader: () => Leader | undefined,
 ): Promise<void> {
   socket.setNoDelay(true);
-  const authContext = socket.authorized ? { sslPeerCertificate: socket.getPeerCertificate() } : {};
-  const call: AuthenticatedCall = { getAuthContext: () => authContext };
+  const call = toAuthenticatedCall(socket);
   try {
     const header = parseChannelHeader(
       await readControlFrame(socket, frameTypes.header, AbortSignal.timeout(times.requestMs)),
@@ -31,4 +30,9 @@ export async function serveChannelConnection(
   } catch (error) {
     closeGracefully(socket, encodeErrorFrame(error));
   }
+}
+
+export function toAuthenticatedCall(socket: TLSSocket): AuthenticatedCall {
+  const authContext = socket.authorized ? { sslPeerCertificate: socket.getPeerCertificate() } : {};
+  return { getAuthContext: () => authContext };
 }

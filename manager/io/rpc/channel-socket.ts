@@ -1,5 +1,6 @@
 import tls, { type TLSSocket } from "node:tls";
 import { splitHostPort } from "../../../model/network/host-port.ts";
+import { parseManagerAddress, relayServerName } from "../../../proto/leader-relay.ts";
 import { commonServerName } from "../../ca/identity.ts";
 import { type Credentials, requireManager, tlsVersion } from "./trust.ts";
 
@@ -10,14 +11,22 @@ import { type Credentials, requireManager, tlsVersion } from "./trust.ts";
 export const channelProtocol = "skein-channel/1";
 
 /** Connects to the manager at this address. Connection errors are stored in the socket's `errored` property. */
-export function connectChannelSocket(address: string, { root, certificate, key }: Credentials): TLSSocket {
+export function connectChannelSocket(address: string, credentials: Credentials): TLSSocket {
+  const { relay } = parseManagerAddress(address);
+  const transport =
+    relay === undefined
+      ? splitHostPort(address)
+      : { socket: connect({ ...splitHostPort(relay), servername: relayServerName }, credentials) };
+  return connect({ ...transport, ALPNProtocols: [channelProtocol] }, credentials);
+}
+
+function connect(options: tls.ConnectionOptions, { root, certificate, key }: Credentials): TLSSocket {
   const socket = tls.connect({
-    ...splitHostPort(address),
+    ...options,
     ca: root,
     cert: certificate,
     key,
     minVersion: tlsVersion,
-    ALPNProtocols: [channelProtocol],
     checkServerIdentity: (_host, peer) => requireManager(commonServerName, peer),
   });
   return socket.setNoDelay(true).on("error", () => socket.destroy());

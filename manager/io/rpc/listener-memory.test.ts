@@ -19,7 +19,7 @@ const program = `
   let authorized = 0;
   const onChannel = (socket) => (authorized += socket.end().resume().authorized);
   const trust = new Trust({ certificate, key, root });
-  const listener = await ManagerListener.open("127.0.0.1:0", trust, () => new Server(), undefined, onChannel);
+  const listener = await ManagerListener.open("127.0.0.1:0", trust, () => new Server(), { onChannel });
   const secureContext = tls.createSecureContext({ ca: root, key, cert: certificate + root.repeat(50) });
   const { port } = listener.server.address();
   const options = { host: "127.0.0.1", port, servername: "skein", secureContext, ALPNProtocols: [channelProtocol] };

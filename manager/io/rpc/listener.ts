@@ -4,6 +4,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { enableWindowScaling } from "../../../base/io/http2-window.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Role } from "../../../model/node/node.ts";
+import { relayServerName } from "../../../proto/leader-relay.ts";
 import { parseWorkerIdentity } from "../../ca/identity.ts";
 import { apiRelayProtocol, maxApiRelays } from "./api-relay.ts";
 import { channelProtocol } from "./channel-socket.ts";
@@ -32,6 +33,10 @@ export const serverOptions = {
 } as const satisfies Record<CallerKind, grpc.ServerOptions>;
 
 const handshakeTimeoutMs = 30_000;
+const maxLeaderRelays = 1_024;
+
+/** The handlers for connections that do not carry gRPC. */
+type SocketHandlers = Partial<Record<"onApiRelay" | "onChannel" | "onLeaderRelay", (socket: TLSSocket) => void>>;
 
 /**
  * Listens on the port where managers serve other nodes. gRPC has a single message size limit per server, so each kind
@@ -47,14 +52,14 @@ export class ManagerListener {
    * connections that joining nodes need.
    */
   readonly #relays = new Set<TLSSocket>();
+  readonly #leaderRelays = new Set<TLSSocket>();
 
   /** Throws SkeinError UNKNOWN if it cannot listen on the address. */
   static async open(
     address: string,
     trust: Trust,
     createServer: (kind: CallerKind) => grpc.Server,
-    onApiRelay: (socket: TLSSocket) => void = (socket) => socket.destroy(),
-    onChannel: (socket: TLSSocket) => void = (socket) => socket.destroy(),
+    handlers: SocketHandlers = {},
   ): Promise<ManagerListener> {
     enableWindowScaling();
     const servers = {
@@ -62,7 +67,7 @@ export class ManagerListener {
       worker: createServer("worker"),
       anonymous: createServer("anonymous"),
     };
-    const listener = new ManagerListener(trust, servers, onApiRelay, onChannel);
+    const listener = new ManagerListener(trust, servers, handlers);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const at = address.lastIndexOf(":");
     const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ""), Number(address.slice(at + 1))];
@@ -81,8 +86,7 @@ export class ManagerListener {
   private constructor(
     trust: Trust,
     servers: Readonly<Record<CallerKind, grpc.Server>>,
-    onApiRelay: (socket: TLSSocket) => void,
-    onChannel: (socket: TLSSocket) => void,
+    { onApiRelay = refuse, onChannel = refuse, onLeaderRelay = refuse }: SocketHandlers,
   ) {
     this.#servers = servers;
     const { manager, worker, anonymous } = servers;
@@ -106,6 +110,10 @@ export class ManagerListener {
         if (admitSocket(socket, this.#relays, maxApiRelays)) onApiRelay(socket);
         return;
       }
+      if (socket.servername === relayServerName) {
+        if (admitSocket(socket, this.#leaderRelays, maxLeaderRelays)) onLeaderRelay(socket);
+        return;
+      }
       const kind = getCallerKind(socket);
       if (kind === "anonymous" && !admitSocket(socket, this.#anonymousSockets, limits.anonymousConnectionsMax)) return;
       if (kind === "manager") cachePeerCertificate(socket);
@@ -122,8 +130,12 @@ export class ManagerListener {
     this.#stopUpdates();
     this.#server.close();
     for (const server of Object.values(this.#servers)) server.forceShutdown();
-    for (const socket of [...this.#anonymousSockets, ...this.#relays]) socket.destroy();
+    for (const socket of [...this.#anonymousSockets, ...this.#relays, ...this.#leaderRelays]) socket.destroy();
   }
+}
+
+function refuse(socket: TLSSocket): void {
+  socket.destroy();
 }
 
 /** Adds the socket to `open`, or closes it if the limit is reached. */

@@ -1,5 +1,6 @@
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
+import { relayServerName } from "../../../proto/leader-relay.ts";
 import { commonServerName, parseIdentity } from "../../ca/identity.ts";
 
 /** A node's certificate, private key and trusted root CA certificate, all PEM-encoded. */
@@ -77,7 +78,7 @@ export function createManagerCredentials({ certificate, key, root }: Credentials
  * also be checked.
  */
 export function requireManager(host: string, certificate: tls.PeerCertificate): Error | undefined {
-  const nameError = tls.checkServerIdentity(host, certificate);
+  const nameError = tls.checkServerIdentity(host === relayServerName ? commonServerName : host, certificate);
   if (nameError !== undefined) return nameError;
   if (parseIdentity(certificate.subject)?.role === "manager") return undefined;
   return new Error("the peer's certificate is not a manager certificate");

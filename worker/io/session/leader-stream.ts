@@ -9,6 +9,7 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { FragmentReceiver, FragmentSender, fragmentBytes, type Lane } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
+import { dialManager, parseManagerAddress } from "../../../proto/leader-relay.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { AssignmentPart } from "../../assignment-set.ts";
 import { parseAssignmentPart } from "./assignment-part.ts";
@@ -23,6 +24,8 @@ export interface LeaderListener {
   onManagers(addresses: readonly string[]): void;
   /** Called when the leader has been unresponsive for so long that another manager may have taken over. */
   onLeaderSuspect(): void;
+  /** Called when a suspect leader responds again. */
+  onLeaderRecovered(): void;
   onLogRequest(request: skein.v1.LogRequest.$Properties, client: grpc.Client): void;
   onLogCancel(id: string): void;
   onTunnelRequest(id: string, client: grpc.Client): void;
@@ -36,6 +39,7 @@ export interface StreamEnd {
   readonly kind: "refused" | "silent" | "failed";
   /** Whether the manager rejected this node's certificate. */
   readonly isCertificateRejected?: boolean;
+  readonly isAccessDenied?: boolean;
   readonly reason: string;
   /** The leader's address, if the manager included it when it rejected the session. */
   readonly leaderAddress?: string;
@@ -61,7 +65,7 @@ type ManagerMessage = skein.v1.ManagerMessage.$Properties;
 /** Opens a new connection to a manager with the given credentials. */
 export function createLeaderClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
   enableWindowScaling();
-  return new grpc.Client(address, credentials, channelOptions);
+  return dialManager(address, credentials, channelOptions);
 }
 
 /**
@@ -73,6 +77,7 @@ export class LeaderStream {
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<WorkerMessage, ManagerMessage>;
   readonly #listener: LeaderListener;
+  readonly #relay: string;
   readonly #fragmentReceiver = new FragmentReceiver(limits.grpcMessageBytesMax);
   /**
    * Sends large messages in fragments. This field is set when the welcome message arrives. It stays undefined if the
@@ -91,6 +96,7 @@ export class LeaderStream {
   constructor({ address, client, timeoutMs, listener }: StreamOptions) {
     this.#listener = listener;
     this.#client = client;
+    this.#relay = parseManagerAddress(address).relay ?? "";
     const { path, requestSerialize, responseDeserialize } = dispatcher.session;
     this.#call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#timer = setTimeout(() => this.#end({ kind: "silent", reason: `${address} did not respond` }), timeoutMs);
@@ -129,7 +135,14 @@ export class LeaderStream {
     if (inventoryFollows) this.#inventory = buckets;
     const inventoryFields = inventoryFollows ? { inventoryFollows } : { shelves: [...buckets] };
     this.#send({
-      hello: { description: encodeJson(description), dataPathAddress, topics, incremental: true, ...inventoryFields },
+      hello: {
+        description: encodeJson(description),
+        dataPathAddress,
+        topics,
+        incremental: true,
+        relay: this.#relay,
+        ...inventoryFields,
+      },
     });
   }
 
@@ -138,7 +151,7 @@ export class LeaderStream {
    * welcome message.
    */
   sendNotReadyHello(reason: string): void {
-    this.#send({ hello: { unable: reason } });
+    this.#send({ hello: { unable: reason, relay: this.#relay } });
   }
 
   describe(description: NodeDescription): void {
@@ -198,6 +211,7 @@ export class LeaderStream {
 
   #receive(message: ManagerMessage): void {
     if (this.#closed !== undefined) return;
+    if (this.isLeaderSuspect) this.#listener.onLeaderRecovered();
     this.#missedHeartbeats = 0;
     try {
       if (message.fragment == null) this.#dispatch(message);
@@ -298,6 +312,7 @@ function encodeJson(value: unknown): Uint8Array {
 function toStreamEnd(error: grpc.ServiceError): StreamEnd {
   const reason = error.details || error.message;
   if (error.code === grpc.status.UNAUTHENTICATED) return { kind: "failed", reason, isCertificateRejected: true };
+  if (error.code === grpc.status.PERMISSION_DENIED) return { kind: "failed", reason, isAccessDenied: true };
   if (error.code !== grpc.status.FAILED_PRECONDITION) return { kind: "failed", reason };
   const [address] = error.metadata.get("leader-address");
   const hasLeaderAddress = typeof address === "string" && address !== "";

@@ -11,6 +11,7 @@ import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Assignments, TaskReport } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { taskStates } from "../../../model/task/task.ts";
+import { parseManagerAddress } from "../../../proto/leader-relay.ts";
 import { AssignmentReader } from "../../assignment-set.ts";
 import { type DialRequest, LeaderSearch } from "../../leader-search.ts";
 import { Outbox } from "../../outbox.ts";
@@ -42,6 +43,10 @@ export interface SessionOptions {
   onManagers(addresses: readonly string[]): void;
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected?(): void;
+  /** Called when a manager reports that this node is not part of the swarm. */
+  onAccessDenied?(): void;
+  /** Called when the node starts or stops searching for a leader. */
+  onSearching?(isSearching: boolean): void;
   readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
   readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
   readonly topics?: LeaderListener["topics"];
@@ -144,7 +149,7 @@ export class Session {
    * Immediately opens a session with the given leader. Called when the Raft member on this node reports a new leader.
    */
   switchLeader(leader: string): void {
-    if (this.#currentAttempt?.address === leader) return;
+    if (parseManagerAddress(this.leader ?? "").target === leader) return;
     // Also add the address to the list of managers, so that it is dialed again if the first attempt fails. A hint alone
     // would be tried only once. That is not enough after `swarm reconnect`, because no other manager could then
     // redirect the worker to this address.
@@ -221,8 +226,9 @@ export class Session {
     const initialDescriptionFetch = this.#fetchInitialDescription().then(() => this.#wake());
     signal.addEventListener("abort", () => this.#wake(), { once: true });
     for (let isSearching = false; !signal.aborted; ) {
-      const before = isSearching;
+      const before: boolean = isSearching;
       isSearching = this.#isSearching;
+      if (isSearching !== before) this.#options.onSearching?.(isSearching);
       if (isSearching && !before) this.#search.begin(performance.now(), this.#spreadMs);
       if (!isSearching) this.#closeIdleClients();
       await this.#sleep(isSearching ? this.#dial() : never);
@@ -268,19 +274,21 @@ export class Session {
 
   #onAttemptEnded(
     attempt: SessionAttempt,
-    { kind, reason, leaderAddress, isCertificateRejected: isStranger }: StreamEnd,
+    { kind, reason, leaderAddress, isCertificateRejected: isStranger, isAccessDenied }: StreamEnd,
   ): void {
     const { address, client } = attempt;
     attempt.abortController.abort(new SkeinError("UNAVAILABLE", { reason: "the session with the leader has ended" }));
     if (isStranger === true) this.#options.onCertificateRejected?.();
+    if (isAccessDenied === true) this.#options.onAccessDenied?.();
     const isTracked = this.#attempts.get(address) === attempt;
-    if (isTracked && kind === "refused") this.#idleClients.set(address, client);
+    if (isTracked && kind === "refused" && parseManagerAddress(address).relay === undefined)
+      this.#idleClients.set(address, client);
     else client.close();
     if (!isTracked) return; // Ignore the result if this worker canceled the attempt itself.
     this.#attempts.delete(address);
     if (kind === "silent") this.#search.markTimedOut(address, performance.now());
-    else this.#search.markFailed(address, performance.now());
-    if (leaderAddress !== undefined && leaderAddress !== address) this.#search.hint(leaderAddress);
+    else if (kind === "refused") this.#search.markRefused(address, leaderAddress, performance.now());
+    else this.#search.markFailed(address, performance.now(), { hasResponded: this.#currentAttempt === attempt });
     const level = this.#currentAttempt === attempt ? "warn" : "debug";
     if (this.#currentAttempt === attempt) {
       this.#currentAttempt = undefined;
@@ -299,6 +307,11 @@ export class Session {
     if (this.#currentAttempt !== undefined && attempts.includes(this.#currentAttempt)) this.#currentAttempt = undefined;
   }
 
+  #cancelOtherAttempts(attempt: SessionAttempt): void {
+    const otherAttempts = [...this.#attempts.values()].filter((other) => other !== attempt);
+    this.#cancelAttempts(otherAttempts, `${attempt.address} is the leader`);
+  }
+
   #createListener(attempt: () => SessionAttempt, reader: AssignmentReader): LeaderListener {
     const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
     return {
@@ -307,6 +320,11 @@ export class Session {
       topics,
       onWelcome: () => this.#onWelcome(attempt(), reader),
       onLeaderSuspect: () => this.#wake(),
+      // A relayed attempt would reach the same leader and replace the session, which would interrupt its channels.
+      onLeaderRecovered: () => {
+        this.#cancelOtherAttempts(attempt());
+        this.#wake();
+      },
       onAssignments: (part) => {
         const next = reader.read(assignments(), part);
         if (next !== undefined) onAssignments(next, part.complete, part.payloadsFollow === true);
@@ -330,8 +348,7 @@ export class Session {
       this.#onSuspensionReported();
       return;
     }
-    const otherAttempts = [...this.#attempts.values()].filter((other) => other !== attempt);
-    this.#cancelAttempts(otherAttempts, `${address} is the leader`);
+    this.#cancelOtherAttempts(attempt);
     this.#currentAttempt = attempt;
     this.#reader = reader;
     this.#search.markConnected(performance.now());
