@@ -124,14 +124,15 @@ export class Assigner {
     const nodes = new Set(affected.own);
     for (const id of affected.affectsAllNodes ? this.#nodeItems.keys() : affected.own) this.#staleNodeIds.add(id);
     const [peers, ingress] = [this.#peers.version, this.#ingress.version];
-    for (const id of affected.peers) this.#put(this.#peers, `peer/${id}`, view.node(id), buildPeerItem);
+    for (const id of affected.peers)
+      this.#put(this.#peers, `peer/${id}`, view.node(id), (peer) => buildPeerItem(view, peer));
     this.#refreshPorts(view, affected);
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
     const deferrable = new Set([...readers.deferrable].filter((id) => !nodes.has(id)));
     const isProxyChanged = this.#proxy?.update(view, affected.rows, affected.services.keys()) === true;
     const isUrgent =
-      isProxyChanged || affected.affectsAllNodes || affected.hasNewKey || this.#ingress.version !== ingress;
+      isProxyChanged || affected.affectsAllNodes || affected.hasUrgentPeer || this.#ingress.version !== ingress;
     return {
       nodes: new Set([...nodes, ...deferrable]),
       deferrable,
@@ -193,7 +194,8 @@ export class Assigner {
     this.#staleNodeIds.clear();
     this.#networks.clear();
     [this.#peers, this.#ingress] = [new SharedPart(), new SharedPart()];
-    for (const node of view.nodes()) this.#put(this.#peers, `peer/${node.id}`, node, buildPeerItem);
+    for (const node of view.nodes())
+      this.#put(this.#peers, `peer/${node.id}`, node, (peer) => buildPeerItem(view, peer));
     for (const service of view.find("service", "trait", "ingress")) {
       for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }

@@ -10,6 +10,7 @@ import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { claimsStorage, isReady, isUnconfirmed } from "../../model/task/backends.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
@@ -21,15 +22,18 @@ import type { FaultGuard } from "./fault-guard.ts";
 import type { FeatureAssignments, RowChange } from "./feature-assignments.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
-import { getIngressPorts, getPublishOptions, isReady } from "./shared-items.ts";
+import { getIngressPorts, getPublishOptions } from "./shared-items.ts";
 import { findStackNameReaders } from "./stack-names.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
   /** True if a cluster setting that is sent to every node has changed. */
   affectsAllNodes = false;
-  /** True if a node has rotated its WireGuard key. That node delays its packets until its peers have the new key. */
-  hasNewKey = false;
+  /**
+   * True if a node's fenced addresses have changed, or if a node has rotated its WireGuard key. That node delays its
+   * packets until its peers have the new key.
+   */
+  hasUrgentPeer = false;
   /** Nodes whose node-specific items may have changed. */
   readonly own = new Set<NodeId>();
   /** Nodes that were added or removed, or whose address has changed. */
@@ -109,7 +113,7 @@ export class AssignmentChanges {
   #collectKeyChange(row: Node | undefined, before: Node | undefined): void {
     const [now, previous] = [row && getPeerEncryption(row), before && getPeerEncryption(before)];
     if (row !== undefined && !isSame(now, previous)) this.peers.add(row.id);
-    if (now && previous && now.publicKey !== previous.publicKey) this.hasNewKey = true;
+    if (now && previous && now.publicKey !== previous.publicKey) this.hasUrgentPeer = true;
   }
 
   /**
@@ -141,6 +145,10 @@ export class AssignmentChanges {
   #collectTaskChange(row: Task | undefined, before: Task | undefined): void {
     const task = row ?? before;
     if (task?.nodeId === undefined) return;
+    if (row?.isAbandoned !== before?.isAbandoned) {
+      this.peers.add(task.nodeId);
+      this.hasUrgentPeer = true;
+    }
     const isUnchanged =
       row !== undefined && before !== undefined && this.#guard.make(row, () => hasSameAssignment(row, before));
     if (isUnchanged !== true) this.own.add(task.nodeId);
@@ -201,6 +209,7 @@ function getServiceFingerprint(service: Service | undefined): string {
     endpoint.virtualIps,
     getIngressPorts(service),
     getPublishOptions(service),
+    getServiceSettings(spec).onLost.kind,
   ]);
 }
 
@@ -228,9 +237,10 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 /** Returns a fingerprint of the task fields that affect the service's load balancer backends and DNS records. */
 function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
-  if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";
+  if (task === undefined || task.release !== undefined) return "";
+  if (!(isReady(task) || isUnconfirmed(task) || isAwaitingPorts(task))) return claimsStorage(task) ? "storage" : "";
   const { ports, wasOpen } = task.status.closedPorts ?? {};
-  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task), ports, wasOpen]);
+  return JSON.stringify([isReady(task), isUnconfirmed(task), task.canary, getContainerDnsNames(task), ports, wasOpen]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -85,6 +85,56 @@ describe("a task whose start has not been reported to the leader yet", () => {
   );
 });
 
+describe("a running task whose node is down", () => {
+  test.each(["vip", "dnsrr"])("keeps its traffic and DNS records without a replacement in %s mode", (mode) => {
+    const task = create(mode === "vip" ? "port=8080:80" : "endpoint=dnsrr");
+    run("work");
+    const before = balancedTasks();
+    expect(before).toContain(task.id);
+    run("kill w1", "wait 60000");
+    expect([balancedTasks(), resolve("tasks.pg")]).toEqual([before, [getAddress(task)]]);
+  });
+
+  test("loses its traffic when its replacement runs", () => {
+    const task = createOnWorkers("");
+    run("kill w1");
+    expect(balancedTasks()).toContain(task.id);
+    run("work");
+    expect(balancedTasks()).not.toContain(task.id);
+  });
+
+  test("loses its traffic before a replacement can open its storage", () => {
+    const task = createOnWorkers("volume=data skein.volume-affinity=off skein.lost-after=10s");
+    run("kill w1");
+    expect(balancedTasks()).toContain(task.id);
+    run("wait 10000");
+    expect(balancedTasks()).not.toContain(task.id);
+  });
+
+  test.each([
+    ["max=1", false],
+    ["volume=data", true],
+    ["skein.on-lost=keep", true],
+  ])("stays next to a ready replica only if it is not interchangeable (%s: %s)", (option, isKept) => {
+    const task = createOnWorkers(`replicas=2 ${option}`);
+    run("kill w1", "work");
+    expect(balancedTasks().includes(task.id)).toBe(isKept);
+    expect(resolve(`pg.${task.slot}.${task.id}`) !== undefined).toBe(isKept);
+  });
+});
+
+test("opens a host-mode port before its task is ready, and closes it when the task must stop", () => {
+  const getBackends = (): readonly number[] => desiredOnM1().ports.map(({ backends }) => backends.length);
+  run("create peer port=2380:2380:host constraint=node.hostname==m1", "report peer.1a=starting");
+  expect(getBackends()).toEqual([1]);
+  run("work", "update peer image=web:2");
+  expect(getBackends()).toEqual([1]);
+  run("report peer.1b=ready");
+  expect(getBackends()).toEqual([0]);
+  run("report peer.1a=shutdown");
+  expect(getBackends()).toEqual([1]);
+});
+
 describe("container names", () => {
   test("resolves a task's hostname and short ID", () => {
     const task = create();
@@ -158,6 +208,11 @@ function tasksOnW1(): readonly Task[] {
 
 function create(options = ""): Task {
   run(`create pg network=app constraint=node.hostname==w1 ${options}`.trim());
+  return assertPresent(tasksOnW1()[0], "the task");
+}
+
+function createOnWorkers(options: string): Task {
+  run("nodes w2", `create pg network=app constraint=node.role==worker ${options}`.trim(), "work");
   return assertPresent(tasksOnW1()[0], "the task");
 }
 

@@ -5,11 +5,12 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getRequestedService, isExcludedFromTraffic } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { isBackend } from "../../model/task/backends.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes, listClaimOwners } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
-import { getIngressPorts, isBackend } from "./shared-items.ts";
+import { getIngressPorts } from "./shared-items.ts";
 
 /**
  * A connection drain. It lists the running tasks of a service that must stop, and the nodes whose load balancers may

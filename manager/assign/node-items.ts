@@ -18,13 +18,14 @@ import {
   type SelfItem,
   type TaskItem,
 } from "../../model/task/assignment.ts";
+import { getHostPortState } from "../../model/task/backends.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import type { FeatureAssignments } from "./feature-assignments.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
-import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
+import { getPublishOptions, toBackends } from "./shared-items.ts";
 import { buildStackNames } from "./stack-names.ts";
 
 /** Caches the assignment for each stored object. Callers get the same assignment instance until the object changes. */
@@ -77,7 +78,10 @@ export function buildNodeItems(
     { ...buildSelfItem(view, node, guard), ...guard.make(node, () => buildStackNames(view, activeTasks)) },
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
-      const item = buildItem(task);
+      const item = features.reduce(
+        (built, { extendTask }) => (extendTask && guard.make(task, () => extendTask(view, task, built))) ?? built,
+        buildItem(task),
+      );
       const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
       if (service === undefined || ports === item.ports) return item;
       const optionalPorts = guard.make(task, () => listOptionalPorts(service, task)) ?? [];
@@ -114,7 +118,7 @@ export function hasSameAssignment(row: Task, before: Task): boolean {
     isStatusOnlyChange(row, before) &&
     isAssigned(row) === isAssigned(before) &&
     isTerminal(row) === isTerminal(before) &&
-    (!hasHostPorts || isBackend(row) === isBackend(before))
+    (!hasHostPorts || getHostPortState(row) === getHostPortState(before))
   );
 }
 
@@ -176,14 +180,16 @@ function buildTaskItem(task: Task, registryAuth: string | undefined): TaskItem {
 
 /**
  * Returns one assignment per host-mode port, even if two tasks have the same port. That happens when a new task is
- * being prepared while the old task is still serving.
+ * being prepared while the old task is still serving. A starting task gets no connections if a ready task has the port.
  */
 function buildHostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);
   const itemsByKey = Map.groupBy(items, getItemKey);
-  return [...itemsByKey.values()].flatMap(([first, ...more]) =>
-    first === undefined ? [] : [{ ...first, backends: [first, ...more].flatMap(({ backends }) => backends) }],
-  );
+  return [...itemsByKey.values()].flatMap((samePort) => {
+    const backends = samePort.flatMap((item) => item.backends);
+    const ready = backends.filter(({ taskId }) => view.task(taskId)?.status.state === "running");
+    return samePort.slice(0, 1).map((item) => ({ ...item, backends: ready.length > 0 ? ready : backends }));
+  });
 }
 
 const wildcardSubnets: ReadonlyMap<string, string> = new Map([
@@ -203,7 +209,7 @@ function getHostPorts(view: IndexedView, task: Task): readonly PortItem[] {
     ...getDirectIpv6(view, view.service(task.serviceId), [task]),
     ...getPublishOptions(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),
-    backends: isBackend(task) ? toBackends(view, task, port.TargetPort) : [],
+    backends: getHostPortState(task) !== undefined ? toBackends(view, task, port.TargetPort) : [],
   }));
 }
 

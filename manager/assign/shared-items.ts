@@ -9,7 +9,7 @@ import { isHostOrNoneNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
-import { getServingService, isExcludedFromTraffic } from "../../model/release/hold.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type {
@@ -20,33 +20,20 @@ import type {
   PortItem,
   ServiceItem,
 } from "../../model/task/assignment.ts";
+import { selectBackends } from "../../model/task/backends.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { getNetworks, portKey } from "../store/index.ts";
+import type { IndexedView } from "../store/reads.ts";
+import { listFencedAddresses } from "./fenced-addresses.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
 
-/**
- * Whether the task receives load-balanced traffic. Job tasks can be backends too.
- *
- * This function does not need to check whether the task's node is down. When a node goes down, the planner stops its
- * tasks or marks them `away` in the same planning cycle.
- */
-export function isBackend(task: Task): boolean {
-  return isReady(task) && !isExcludedFromTraffic(task);
-}
-
-/** Whether the task is able to serve requests. */
-export function isReady(task: Task): boolean {
-  return (
-    task.status.state === "running" && task.status.isStopped !== true && isDesiredAlive(task) && task.away === undefined
-  );
-}
-
 /** Builds the assignment item that carries this node's address to other nodes. */
-export function buildPeerItem(peer: Node): PeerItem | undefined {
+export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = getPeerEncryption(peer);
+  const fenced = listFencedAddresses(view, peer.id);
   const pathMtu = getPathMtu(peer);
   const sourceAddresses = getNatSourceAddresses(peer);
   return {
@@ -60,6 +47,7 @@ export function buildPeerItem(peer: Node): PeerItem | undefined {
     // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
     // manager certificate but is no longer a Raft member.
     ...(peer.manager !== undefined && { isManager: true }),
+    ...(fenced.length > 0 && { fenced }),
   };
 }
 
@@ -117,7 +105,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
     ...(stack !== undefined && { stack }),
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
-    backends: toNamedTasks(tasks.filter(isBackend)),
+    backends: toNamedTasks(selectBackends(service, tasks)),
     ...(starting.length > 0 && { starting }),
   };
 }
@@ -139,7 +127,7 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
 export function buildIngressItems(view: View, service: Service): readonly PortItem[] {
   const ports = getIngressPorts(service);
   if (ports.length === 0) return [];
-  const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
+  const tasks = selectBackends(service, [...view.tasksOfService(service.id)]);
   // Computed once, because a service can have thousands of ports.
   const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
   const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);

@@ -9,7 +9,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isDesiredAlive, type Task } from "../../model/task/task.ts";
+import { isDesiredAlive, markAbandoned, type Task } from "../../model/task/task.ts";
 import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
@@ -171,7 +171,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
     // Stop the task now. Otherwise, if the task's node came back, the planner would keep this task and stop its
     // replacement.
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
-    draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
+    draft.put("task", { ...markAbandoned(task), ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
   const shouldDeleteRecord = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
   if (shouldDeleteRecord) draft.drop("volume", copy.id);

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
-import { isTerminal, type Task } from "../../model/task/task.ts";
+import { isTerminal, markAbandoned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { findTasksUsingVolumes, isNodeLost, listTasks, type Replica } from "./replica.ts";
 import { switchVolumes } from "./volume-switch.ts";
@@ -40,7 +40,10 @@ export function recoverReplica(
 function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void {
   for (const task of tasks) {
     const message = "the volume was recovered on another node";
-    draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
+    draft.put("task", {
+      ...markAbandoned(task),
+      status: { ...task.status, state: "orphaned", timestamp: now, message },
+    });
   }
 }
 

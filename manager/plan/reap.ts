@@ -5,6 +5,7 @@ import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
   compareByAge,
+  holdsAddresses,
   isAssigned,
   isDesiredAlive,
   isTerminal,
@@ -112,9 +113,10 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   const attempts = getServingService(service).spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : retention;
   if (limit < 0) return [];
-  // A one-off task with a lease stays until its client has received the exit code.
+  // A one-off task with a lease stays until its client has received the exit code. An abandoned task stays for as long
+  // as its addresses are reserved.
   const stoppedTasks = tasks.filter(
-    (task) => task.desiredState === "shutdown" && isTerminal(task) && task.run?.expiresAt === undefined,
+    (task) => task.desiredState === "shutdown" && !holdsAddresses(task) && task.run?.expiresAt === undefined,
   );
   if (stoppedTasks.length <= limit) return [];
   // Keep the task that runs the current release command. The update needs the task's result, and clients show the

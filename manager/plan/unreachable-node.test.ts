@@ -76,7 +76,7 @@ test("places a pending task as soon as its node can reach a manager again", () =
 test("sends a node's NAT source addresses to its peers", () => {
   const world = withWorker();
   report(world, { localAddress: "172.31.0.5" }, behindRouter);
-  expect(buildPeerItem(assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
+  expect(buildPeerItem(world.state, assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
     "172.31.0.5",
     behindRouter,
   ]);

@@ -11,7 +11,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
-import { isTerminal, type Task } from "../../model/task/task.ts";
+import { holdsAddresses, type Task } from "../../model/task/task.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
@@ -67,7 +67,7 @@ export const indexes = {
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
     address: (task: Task) =>
-      task.attachments.length === 0 || isTerminal(task)
+      task.attachments.length === 0 || !holdsAddresses(task)
         ? undefined
         : task.attachments.map((attachment) => addressKey(attachment.networkId, attachment.address)),
   },

@@ -76,6 +76,11 @@ export interface Task {
    */
   readonly away?: Instant;
   /**
+   * Set if a user has given up the task's volume data while the task may still be running. All nodes reject traffic to
+   * the task, and its addresses stay reserved, until its node confirms the stop or is removed.
+   */
+  readonly isAbandoned?: true;
+  /**
    * Set if the task must move because its node is overcommitted. Older tasks have priority and stay on the node. The
    * task keeps running until its replacement is running.
    */
@@ -291,6 +296,16 @@ export function isSuccessor(task: Task): task is Task & { readonly startAfterTas
 export function markOrphaned(task: Task, now: Instant): Task {
   const message = "Task belonged to a node that has been deleted";
   return { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } };
+}
+
+/** Sets `isAbandoned` on a task that may still have clients. */
+export function markAbandoned(task: Task): Task {
+  return mayBeRunning(task) && task.release === undefined ? { ...task, isAbandoned: true } : task;
+}
+
+/** Whether the task's addresses must not be given to another task. */
+export function holdsAddresses(task: Task): boolean {
+  return !isTerminal(task) || task.isAbandoned === true;
 }
 
 export function compareByAge(left: Task, right: Task): number {

@@ -61,7 +61,7 @@ test("reports a crash loop as a single problem, even while a task is running", (
 test("reports a service that is waiting for a down node", () => {
   after("nodes w1 w2", "create db constraint=node.hostname==w1 skein.on-lost=keep");
   after("availability w2 pause", "create web constraint=node.role==worker", "availability w2 active", "work");
-  expect(after("kill w1").sort()).toEqual(["Node w1 is down", "db is not running"]);
+  expect(after("kill w1").sort()).toEqual(["Node w1 is down", "db cannot be confirmed as running"]);
 });
 
 test("reports a global service whose tasks are waiting to restart", () => {

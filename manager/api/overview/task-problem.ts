@@ -8,6 +8,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { hasFailed, isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
@@ -92,9 +93,12 @@ function checkMissingTasks(
   if (problemTask === undefined) return undefined;
   const { task, cause } = problemTask;
   const name = service.spec.Name;
+  const mayBeServing = selectBackends(service, tasks).some(isUnconfirmed);
+  const none = mayBeServing ? "cannot be confirmed as running" : "is not running";
+  const some = mayBeServing ? "are confirmed as running" : "are running";
   return {
     level: running === 0 ? "error" : "warning",
-    title: running === 0 ? `${name} is not running` : `${name}: ${running} of ${desired} tasks are running`,
+    title: running === 0 ? `${name} ${none}` : `${name}: ${running} of ${desired} tasks ${some}`,
     cause,
     since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task, tasks) : task.status.timestamp),
     command: `skein service ${suggestCommand(task)} ${name}`,

@@ -89,6 +89,7 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
   if (!command.force && !isDownOrLocked(node)) {
     throw precondition(`node ${node.id} is not down and can't be removed`);
   }
+  for (const { isAbandoned, ...task } of draft.tasksOfNode(node.id)) if (isAbandoned) draft.put("task", task);
   orphanTasks(draft, node, context.now);
   const cluster = getCluster(draft);
   const until = getLatestCertificateExpiry(cluster, context.now) + blocklistGraceMs;

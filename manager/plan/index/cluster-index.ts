@@ -4,7 +4,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isAssigned, isLive, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
+import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { holdsResources } from "../../../scheduler/load.ts";
@@ -260,8 +260,9 @@ function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): v
 
 /** Whether the change frees addresses on networks. */
 function freesAddresses(before: Task, after: Task | undefined): boolean {
-  if (before.attachments.length === 0 || isTerminal(before)) return false;
-  if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
+  if (before.attachments.length === 0 || !holdsAddresses(before)) return false;
+  if (after === undefined || !holdsAddresses(after) || after.attachments.length < before.attachments.length)
+    return true;
   // Treat the address of a stopped standalone container as free, because the address can be reclaimed when the network
   // is full.
   return after.status.isStopped === true && before.status.isStopped !== true;

@@ -1,4 +1,4 @@
-import { isTerminal, type Task } from "../../../model/task/task.ts";
+import { holdsAddresses, type Task } from "../../../model/task/task.ts";
 import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/ipam/node-index.ts";
 
 /** Tracks the mesh addresses of one node's tasks. Each address is identified by its last byte. */
@@ -29,7 +29,7 @@ export class MeshAddresses {
     const liveIndex = 2 * host;
     const totalIndex = liveIndex + 1;
     this.#counts[totalIndex] = (this.#counts[totalIndex] ?? 0) + by;
-    if (!isTerminal(task)) this.#counts[liveIndex] = (this.#counts[liveIndex] ?? 0) + by;
+    if (holdsAddresses(task)) this.#counts[liveIndex] = (this.#counts[liveIndex] ?? 0) + by;
   }
 
   /**

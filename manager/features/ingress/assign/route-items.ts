@@ -12,7 +12,8 @@ import { canaryLabels } from "../../../../model/release/canary.ts";
 import { isCanaryPhase, isHeld } from "../../../../model/release/hold.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { compareByAddress, isBackend, isReady, toBackends } from "../../../assign/shared-items.ts";
+import { isReady, selectBackends } from "../../../../model/task/backends.ts";
+import { compareByAddress, toBackends } from "../../../assign/shared-items.ts";
 import { getRoutes } from "../../../store/routes.ts";
 
 interface RouteItems {
@@ -62,9 +63,9 @@ function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileIte
 
 function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
-  const readyTasks = [...view.tasksOfService(id)].filter(isReady);
-  const tasks = readyTasks.filter(isBackend);
-  const canaries = readyTasks.filter(({ canary }) => canary !== undefined);
+  const allTasks = [...view.tasksOfService(id)];
+  const tasks = selectBackends(service, allTasks);
+  const canaries = allTasks.filter((task) => isReady(task) && task.canary !== undefined);
   // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
   // route.
   const isPreview = ({ name }: HttpRoute): boolean =>

@@ -1,0 +1,71 @@
+import { getServiceSettings } from "../labels/settings.ts";
+import { hasNodeVolumes } from "../labels/volume-affinity.ts";
+import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
+import type { Service } from "../service/service.ts";
+import { isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
+
+/** Whether the task is able to serve requests. The planner marks the tasks of a down node as `away`. */
+export function isReady(task: Task): boolean {
+  return wasLastReady(task) && task.away === undefined;
+}
+
+/** Whether the task is ready and may receive load-balanced traffic. Job tasks can be backends too. */
+export function isBackend(task: Task): boolean {
+  return isReady(task) && !isExcludedFromTraffic(task);
+}
+
+/**
+ * Whether the task was a backend when its node went down. Standalone containers do not count, because their
+ * replacements are separate services that have the same DNS names.
+ */
+export function isUnconfirmed(task: Task): boolean {
+  return (
+    task.away !== undefined && wasLastReady(task) && !isExcludedFromTraffic(task) && task.spec.Runtime !== "attachment"
+  );
+}
+
+/**
+ * Selects the tasks that receive the service's traffic. A node is also down if only its skeind or its engine has
+ * failed, so an unconfirmed task stays a backend for as long as no other task can do its work. If the host is dead,
+ * each node's liveness probes remove that backend.
+ */
+export function selectBackends(service: Service, tasks: readonly Task[]): readonly Task[] {
+  const ready = tasks.filter(isBackend);
+  const waitsForNode = getServiceSettings(service.spec).onLost.kind !== "replace";
+  const needed = tasks.filter(
+    (task) => isUnconfirmed(task) && (ready.length === 0 || waitsForNode || hasNodeVolumes(task.spec)),
+  );
+  if (needed.length === 0) return ready;
+  const slots = Map.groupBy(tasks, getSlot);
+  return [...ready, ...needed.filter((task) => !slots.get(getSlot(task))?.some((other) => supersedes(other, task)))];
+}
+
+/** Whether the task has a node, and mounts storage that an older task of its slot may be writing to. */
+export function claimsStorage(task: Task): boolean {
+  const { Mounts = [] } = task.spec.ContainerSpec;
+  return isLive(task) && isAssigned(task) && Mounts.some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+}
+
+/** Clients must stop writing through the old task before its replacement opens the data. */
+function supersedes(other: Task, task: Task): boolean {
+  if (other.nodeId === task.nodeId || !isReplica(other)) return false;
+  return isReady(other) || (other.meta.createdAt >= task.meta.createdAt && claimsStorage(other));
+}
+
+/**
+ * Returns the task's claim to its host-mode ports, or undefined if the ports are closed. As in Docker, the ports open
+ * with the container, because a health check may depend on incoming connections.
+ */
+export function getHostPortState(task: Task): "ready" | "starting" | undefined {
+  if (isExcludedFromTraffic(task)) return undefined;
+  if (wasLastReady(task)) return "ready";
+  return mayBeRunning(task) && isDesiredAlive(task) && task.spec.Runtime !== "attachment" ? "starting" : undefined;
+}
+
+function wasLastReady(task: Task): boolean {
+  return task.status.state === "running" && task.status.isStopped !== true && isDesiredAlive(task);
+}
+
+function getSlot({ slot, nodeId }: Task): number | string | undefined {
+  return slot > 0 ? slot : nodeId;
+}
