@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
@@ -43,8 +44,11 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
 }
 
 function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: Instant): void {
-  const task = draft.task(report.taskId);
-  if (task === undefined || task.nodeId !== nodeId) return;
+  const stored = draft.task(report.taskId);
+  if (stored === undefined || stored.nodeId !== nodeId) return;
+  // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
+  const task = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
+  if (task !== stored) draft.put("task", task);
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (isForwardTransition(task, report)) {
     const status = withReportedDetails(buildStatus(task, report, now), report);
