@@ -6,6 +6,7 @@ import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/data-plane.ts";
 import { getAddressBehindNat } from "../overlay-net/io/host/links.ts";
+import type { PeerHealth } from "../overlay-net/io/mesh/prober.ts";
 
 /**
  * A data plane that is torn down and replaced when the node leaves a swarm. The data plane cannot simply be stopped,
@@ -30,7 +31,8 @@ export class ReplaceableDataPlane {
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
     onMeshReach: (listener: (reach: MeshReachability) => void): void => this.#dataplane.meshReach.onChange(listener),
     onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>) => void): void =>
-      this.#dataplane.onUnresponsiveBackends(listener),
+      this.#dataplane.prober.onUnresponsiveBackends(listener),
+    onPeerHealth: (listener: (health: PeerHealth) => void): void => this.#dataplane.prober.onHealth(listener),
     onApplied: (listener: () => void): void => this.#dataplane.onApplied(listener),
     onConnectivityChange: (listener: (reason: string | undefined) => void): void =>
       this.#dataplane.onConnectivityChange(listener),
@@ -40,11 +42,13 @@ export class ReplaceableDataPlane {
    * Returns the underlay network fields of the node description. `address` is undefined while the node is still
    * joining.
    */
-  underlay(address: string | undefined): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach"> {
-    const meshReach = this.#dataplane.meshReach.reach;
-    if (address === undefined) return { pathMtu: maxPathMtu, meshReach };
+  underlay(
+    address: string | undefined,
+  ): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach" | keyof PeerHealth> {
+    const reach = { meshReach: this.#dataplane.meshReach.reach, ...this.#dataplane.prober.health };
+    if (address === undefined) return { pathMtu: maxPathMtu, ...reach };
     const localAddress = getAddressBehindNat(address);
-    return { pathMtu: this.#dataplane.underlay.ownMtu(address), meshReach, ...(localAddress && { localAddress }) };
+    return { pathMtu: this.#dataplane.underlay.ownMtu(address), ...reach, ...(localAddress && { localAddress }) };
   }
 
   encryption(): NodeEncryption {

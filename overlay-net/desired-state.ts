@@ -13,6 +13,7 @@ import type {
   PortItem,
   SelfItem,
   ServiceItem,
+  TaskAddress,
   TaskItem,
 } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
@@ -34,6 +35,8 @@ export interface DesiredDataPlane {
    * tasks.
    */
   readonly proxyBackends?: readonly string[];
+  /** The addresses of fenced and lost tasks. Traffic to them is rejected, even on open connections. */
+  readonly rejected?: readonly TaskAddress[];
   /** The DNS resolver's port on the host. The data plane sets this field after the resolver's socket is bound. */
   readonly resolverPort?: number;
 }
@@ -103,7 +106,9 @@ export function computeDesiredState(
   const proxyBackends = filterByKind(items, "routes").flatMap(({ routes }) =>
     routes.flatMap(({ backends }) => backends.map(({ address }) => address)),
   );
+  const rejected = filterByKind(items, "peer").flatMap(({ fenced = [] }) => fenced);
   return {
+    ...(rejected.length > 0 && { rejected }),
     ...(proxyBackends.length > 0 && { proxyBackends }),
     // Any change of `self` reconfigures the routing mesh, which does not depend on DNS names.
     self: omit(self, ["stackNames"]),

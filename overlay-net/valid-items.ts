@@ -102,6 +102,10 @@ function checkItem(item: AssignmentItem): void {
 
 function withoutInvalidParts(item: AssignmentItem, isValid: PartValidator): AssignmentItem {
   switch (item.kind) {
+    case "peer": {
+      const fenced = item.fenced?.filter(({ address }) => isValid("a fenced task of ", () => token.address(address)));
+      return fenced === undefined ? item : { ...item, fenced };
+    }
     case "network": {
       const { [mtuOption]: mtu = "0", ...options } = item.options;
       const isUsable = Number(mtu) === 0 || isValid("the MTU of ", () => token.mtu(Number(mtu)));

@@ -312,8 +312,6 @@ export interface TaskReport {
   readonly containerName?: string;
   /** See `TaskStatus.closedPorts`. A report without this field clears it. */
   readonly closedPorts?: ClosedPorts;
-  /** The times of the latest restarts without a leader. Only the worker reads this field. */
-  readonly restartedAt?: readonly number[];
   /** Set for standalone containers only. */
   readonly isStopped?: boolean;
 }

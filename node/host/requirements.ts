@@ -71,7 +71,16 @@ const nftRequirements = {
       "conntrack zones",
       "CONFIG_NF_CONNTRACK_ZONES and CONFIG_NF_TABLES_INET",
       `${filterOutputHook} ct original zone set 1;`,
-      "inet",
+      { family: "inet" },
+    ),
+    isFatal: false,
+  },
+  timeouts: {
+    ...createNftRequirement(
+      "conntrack timeout policies",
+      "CONFIG_NF_CONNTRACK_TIMEOUT and CONFIG_NFT_LIMIT",
+      `${filterOutputHook} limit rate 1/minute ct timeout set "lack";`,
+      { objects: "ct timeout lack { protocol tcp; l3proto ip; policy = { syn_sent: 1 }; }; " },
     ),
     isFatal: false,
   },
@@ -161,9 +170,9 @@ function createNftRequirement(
   description: string,
   option: string,
   chain: string,
-  family = "ip",
+  { family = "ip", objects = "" } = {},
 ): Requirement & { table: string } {
-  const table = `table ${family} lack { chain lack { ${chain} }; }; delete table ${family} lack`;
+  const table = `table ${family} lack { ${objects}chain lack { ${chain} }; }; delete table ${family} lack`;
   return { ...createKernelRequirement(description, option, `nft '${table}'`), table };
 }
 

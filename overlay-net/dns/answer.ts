@@ -11,7 +11,7 @@ export interface DnsAnswer {
   readonly pointer?: string;
 }
 
-/** Options for encoding a response. `rotation` selects the first address and is incremented for each response. */
+/** Options for encoding a response. `rotation` selects the first address. */
 export interface ResponseOptions {
   readonly protocol: "udp" | "tcp";
   readonly rotation: number;

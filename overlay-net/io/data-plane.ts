@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
+import type { NetworkId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { awaitAll, runInParallel } from "../../base/io/parallel.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
@@ -12,6 +13,7 @@ import { NameserverHealth } from "../dns/nameserver-order.ts";
 import { dockerDefaultNameservers } from "../dns/resolv-conf.ts";
 import { buildZone, type Zone } from "../dns/zone.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
+import type { FailoverPlan } from "../mesh/failover.ts";
 import { raiseMeshMtuForIpv6 } from "../mesh/ipv6.ts";
 import { isMeshAddress } from "../nft/host-rules.ts";
 import { getVirtualServices, type VirtualService } from "../nft/vip-rules.ts";
@@ -39,6 +41,8 @@ import { repairHostSysctls } from "./host/sysctl-repair.ts";
 import { VxlanSource } from "./host/vxlan-source.ts";
 import { ChangeWatch, type HostChanges } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
+import { probeByConnecting } from "./mesh/connect-probe.ts";
+import { runConnectionActions } from "./mesh/connections.ts";
 import { HostIpv6 } from "./mesh/host-ipv6.ts";
 import { Mesh } from "./mesh/mesh.ts";
 import { Prober } from "./mesh/prober.ts";
@@ -72,7 +76,7 @@ export interface DataPlane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
   readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
   readonly meshReach: Pick<MeshReachabilityMonitor, "reach" | "onChange">;
-  onUnresponsiveBackends: Prober["onUnresponsiveBackends"];
+  readonly prober: Pick<Prober, "health" | "onHealth" | "onUnresponsiveBackends">;
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -125,7 +129,7 @@ class KernelDataPlane implements DataPlane {
   readonly #subnetRoutes: SubnetRoutes;
   readonly #resolver: Resolver;
   readonly #sandboxResolvers: SandboxResolvers;
-  readonly #prober: Prober;
+  readonly prober: Prober;
   readonly #forwarding = new Forwarding(createHostForwarding((message, error) => this.#options.log(message, error)));
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
   readonly #shutdown = new AbortController();
@@ -184,9 +188,12 @@ class KernelDataPlane implements DataPlane {
     });
     // The drift monitor logs and retries failures.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
-    this.#prober = new Prober({ log: options.log, onChange });
-    const probe = this.#prober.responds.bind(this.#prober);
-    this.meshReach = new MeshReachabilityMonitor({ probe, now: () => performance.now(), log: options.log });
+    this.prober = new Prober({ log: options.log, onChange });
+    this.meshReach = new MeshReachabilityMonitor({
+      probe: probeByConnecting,
+      now: () => performance.now(),
+      log: options.log,
+    });
     const tunnel = getTunnelNamespacePath(`${options.stateDir}/wireguard`);
     this.underlay = new Underlay({ log: options.log, signal: this.#shutdown.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
@@ -256,10 +263,6 @@ class KernelDataPlane implements DataPlane {
     this.#driftMonitor.onConnectivityChange(listener);
   }
 
-  onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
-    this.#prober.onUnresponsiveBackends(listener);
-  }
-
   async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {
     const { Doctor } = await import("./doctor/doctor.ts");
     this.#shutdown.signal.throwIfAborted();
@@ -278,9 +281,9 @@ class KernelDataPlane implements DataPlane {
     this.#shutdown.abort();
     await this.#closePlugin(); // The plugin server is closed first, because in-flight plugin calls need the other components.
     await this.#monitoring;
+    await this.prober.stop();
     await this.#reconciler.idle();
     await this.underlay.idle();
-    this.#prober.stop();
     this.#ipv6.stop();
     await this.#doctor?.close();
     await this.#sandboxes.stop();
@@ -333,7 +336,8 @@ class KernelDataPlane implements DataPlane {
     const assignedState = this.#computeDesired(mtu);
     if (assignedState === undefined) return;
     this.#driftMonitor.markApplying();
-    const reachableState = this.#prober.filterUnresponsive(markTasksWithOtherRoutes(assignedState, this.#store));
+    const plan = this.prober.plan(markTasksWithOtherRoutes(assignedState, this.#store), assignments);
+    const reachableState = plan.desired;
     const { self } = reachableState;
     // Update DNS first. It needs no kernel changes, and after a restart the tasks are already sending queries.
     this.#lastZone = buildZone(reachableState, this.#lastZone);
@@ -354,6 +358,7 @@ class KernelDataPlane implements DataPlane {
         raiseMeshMtuForIpv6(desired, getMeshMtu(self, getVxlanInnerMtu(mtu, self))),
         listen,
       );
+      if (!this.#shutdown.signal.aborted) this.prober.watch(plan);
       await this.#ipv6.apply(desired);
       await this.#mesh.legacyReplyPath.remove(self.meshPool);
     };
@@ -364,9 +369,15 @@ class KernelDataPlane implements DataPlane {
       this.#sandboxes.apply(this.#store.sandboxes),
       this.#sandboxResolvers.apply(),
       this.#forwarding.ensure(),
-    ]);
+    ]).finally(() => this.#runConnectionActions(plan));
     await this.encryption.removeIfUnused();
     this.#driftMonitor.markApplied(assignments);
+  }
+
+  async #runConnectionActions(plan: FailoverPlan): Promise<void> {
+    if (plan.actions.length === 0) return;
+    const sandboxes = new Map(this.#store.sandboxes.map((sandbox) => [sandbox, this.#getNetworks(sandbox)]));
+    await runConnectionActions(plan, sandboxes, this.#options.log);
   }
 
   /** Computes the desired state, and logs each invalid item once. */
@@ -451,12 +462,17 @@ class KernelDataPlane implements DataPlane {
     const desired = this.#desired;
     if (desired === undefined) return undefined;
     if (this.#services?.desired !== desired) this.#services = { desired, byNetworks: new Map() };
-    const endpoints = [...this.#store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
-    const networks = endpoints.flatMap((endpoint) => this.#store.getOverlayId(endpoint.network) ?? []).sort();
+    const networks = this.#getNetworks(sandbox);
     const { byNetworks } = this.#services;
-    const services = byNetworks.get(networks.join()) ?? getVirtualServices(desired.networks, networks);
+    const services =
+      byNetworks.get(networks.join()) ?? getVirtualServices(desired.networks, networks, desired.rejected);
     byNetworks.set(networks.join(), services);
     return services;
+  }
+
+  #getNetworks(sandbox: string): readonly NetworkId[] {
+    const endpoints = [...this.#store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
+    return endpoints.flatMap((endpoint) => this.#store.getOverlayId(endpoint.network) ?? []).sort();
   }
 
   /** Returns the VXLAN identifiers of the networks that have containers attached. */

@@ -1,200 +1,84 @@
-import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
-import type { DesiredDataPlane } from "../desired-state.ts";
-import {
-  findUnresponsiveProxyBackends,
-  getBackendNodeIndexes,
-  getProbeAddress,
-  LivenessTracker,
-  RecentProxyBackends,
-  withoutUnresponsiveBackends,
-} from "./liveness.ts";
+import { expect, test } from "vitest";
+import { getProbeAddress, LivenessTracker } from "./liveness.ts";
 
-const probeTimeoutMs = 500;
-const hourMs = 3_600_000;
+/** Returns the round-trip time of a probe that is sent now, or undefined if the probe is lost. */
+type Link = (now: number) => number | undefined;
 
-/**
- * Simulates the prober for the given duration. Returns each change to the set of unresponsive nodes as a time and a
- * list of node indexes, such as "4000: 2,3".
- */
-function run(
-  nodes: LivenessTracker,
-  span: readonly [number, number],
-  responds: (nodeIndex: number, now: number) => boolean,
-) {
-  const changes: string[] = [];
-  const open: { readonly slice: number; readonly at: number; readonly result: "answered" | "missed" }[] = [];
-  let before = [...nodes.silent].join();
-  let questions = 0;
-  for (let now = span[0]; now < span[1]; ) {
-    for (const nodeIndex of nodes.takeDueProbes(now)) {
-      questions += 1;
-      const isAnswered = responds(nodeIndex, now);
-      open.push({
-        slice: nodeIndex,
-        at: isAnswered ? now + 1 : now + probeTimeoutMs,
-        result: isAnswered ? "answered" : "missed",
-      });
+/** Simulates the prober. Returns each change of node 1's state, as the time and the silence or "lossy". */
+function run(durationMs: number, link: Link, nodeCount = 1) {
+  const tracker = new LivenessTracker();
+  tracker.watch(new Set(Array.from({ length: nodeCount }, (_, index) => index + 1)), 0);
+  const changes: [number, number | "lossy"][] = [];
+  const responses: { nodeIndex: number; sequence: number; at: number }[] = [];
+  let probes = 0;
+  for (let now = 0; now < durationMs; now = tracker.wakeAt) {
+    for (const { nodeIndex, sequence } of responses.splice(0, responses.findLastIndex(({ at }) => at <= now) + 1))
+      tracker.recordResponse(nodeIndex, sequence);
+    for (const probe of tracker.takeDueProbes(now)) {
+      probes += 1;
+      const delayMs = link(now);
+      if (delayMs !== undefined) responses.push({ ...probe, at: now + delayMs });
     }
-    open.sort((left, right) => left.at - right.at);
-    now = Math.max(now, Math.min(open[0]?.at ?? span[1], nodes.wakeAt ?? span[1]));
-    for (let next = open[0]; next !== undefined && next.at <= now; next = open[0]) {
-      open.shift();
-      nodes[next.result](next.slice, now);
-    }
-    const after = [...nodes.silent].join();
-    if (after !== before) changes.push(`${now}: ${after}`);
-    before = after;
+    const state = tracker.silent.get(1) ?? (tracker.lossy.includes(1) ? "lossy" : 0);
+    if (state !== (changes.at(-1)?.[1] ?? 0)) changes.push([now, state]);
   }
-  return { changes, questions };
+  return { changes, probes };
 }
 
-function startTracker(...nodeIndexes: readonly number[]): LivenessTracker {
-  const nodes = new LivenessTracker();
-  nodes.watch(new Set(nodeIndexes), 0);
-  return nodes;
+function loseRandomly(rate: number, untilMs = Number.POSITIVE_INFINITY): Link {
+  let state = 1;
+  return (now) => {
+    state = (state * 48_271) % 2_147_483_647; // The Park-Miller pseudorandom number generator.
+    return now < untilMs && state / 2_147_483_647 < rate ? undefined : 1;
+  };
 }
 
-describe("failure detection", () => {
-  test("marks a failed node unresponsive after four seconds", () => {
-    const { changes } = run(startTracker(2, 3), [0, 60_000], (nodeIndex, now) => nodeIndex === 2 || now >= 20_000);
-    expect(changes).toEqual(["4000: 3", "20501: "]);
-  });
+test("finds a node unresponsive within four seconds, and does not count the outage as packet loss", () => {
+  expect(run(90_000, (now) => (now > 0 && now < 30_000 ? undefined : 1)).changes).toEqual([
+    [4_000, 2_000],
+    [8_000, 6_000],
+    [12_000, 10_000],
+    [22_000, 20_000],
+    [31_000, 0],
+  ]);
+});
 
-  test("does not mark a node unresponsive when it pauses for three seconds", () => {
-    expect(run(startTracker(2, 3), [0, 60_000], (_, now) => now < 10_000 || now > 13_000).changes).toEqual([]);
-  });
+test.each<[string, Link]>([
+  ["an interruption of 1.5 seconds every minute", (now) => (now % 60_000 < 1_500 ? undefined : 1)],
+  ["a round-trip time of 1.5 seconds", () => 1_500],
+  ["1% packet loss", loseRandomly(0.01)],
+])("reports nothing for %s", (_, link) => {
+  expect(run(3_600_000, link).changes).toEqual([]);
+});
 
-  test("tolerates 10% packet loss in each direction", () => {
-    let state = 1;
-    const random = (): number => {
-      state = (state * 48_271) % 2_147_483_647; // The Park-Miller pseudorandom number generator.
-      return state / 2_147_483_647;
-    };
-    const isThrough = (): boolean => random() >= 0.1 && random() >= 0.1;
-    expect(run(startTracker(2, 3, 4, 5), [0, 4 * hourMs], isThrough).changes).toEqual([]);
-  });
+test("reports 20% packet loss within 45 seconds, and until the loss ends", () => {
+  const { changes } = run(700_000, loseRandomly(0.2, 600_000));
+  expect(changes.map(([, state]) => state)).toEqual(["lossy", 0]);
+  expect(changes[0]?.[0]).toBeLessThan(45_000);
+  expect(changes[1]?.[0]).toBeGreaterThan(600_000);
+});
 
-  test("drops the state of a node that is no longer watched", () => {
-    const nodes = startTracker(2, 3);
-    run(nodes, [0, 5_000], () => false);
-    nodes.watch(new Set([3]), 5_000);
-    expect([...nodes.silent]).toEqual([3]);
-    nodes.answered(2, 5_000); // A late response to an earlier probe.
-    expect([...nodes.silent]).toEqual([3]);
-  });
+test("does not count a stall of this process as silence", () => {
+  const tracker = new LivenessTracker();
+  tracker.watch(new Set([1]), 0);
+  for (const now of [0, 60_000]) tracker.takeDueProbes(now);
+  expect(tracker.silent.size).toBe(0);
 });
 
 test("keeps the probe rate low in a healthy cluster of any size", () => {
-  const all = (count: number) => startTracker(...Array.from({ length: count }, (_, index) => index + 1));
-  expect(run(all(4), [0, 60_000], () => true).questions).toBeLessThanOrEqual(4 * 7);
-  expect(run(all(1_000), [0, 60_000], () => true).questions).toBeLessThanOrEqual(2_000);
-  const nodes = all(1_000);
-  expect(nodes.takeDueProbes(0).length).toBe(32);
-  expect(nodes.takeDueProbes(0)).toEqual([]);
-  expect(nodes.wakeAt).toBe(undefined);
+  expect(run(60_000, () => 1, 4).probes).toBe(4 * 30);
+  expect(run(60_000, () => 1, 1_000).probes).toBe(2_000);
 });
 
-describe("backend filtering", () => {
-  const network = asId<"network">("n-app");
-  const backend = (task: string, address: string) => ({ taskId: asId<"task">(task), address, names: [task] });
-  const common = { serviceId: asId<"service">("web"), mode: "ingress", protocol: "tcp" } as const;
-  const onMesh = (...nodeIndexes: readonly number[]) =>
-    nodeIndexes.map((nodeIndex) => ({
-      taskId: asId<"task">(`t${nodeIndex}`),
-      address: `10.200.${nodeIndex}.7`,
-      port: 80,
-    }));
-  const peer = (nodeIndex: number) =>
-    ({
-      kind: "peer",
-      nodeId: asId<"node">(`n${nodeIndex}`),
-      slice: nodeIndex,
-      dataPathAddress: `192.0.2.${nodeIndex}`,
-    }) as const;
-  const desired: DesiredDataPlane = {
-    self: {
-      ...{ kind: "self", nodeId: asId("n1"), hostname: "n1", slice: 1, dataPathAddress: "192.0.2.1" },
-      ...{ meshPool: "10.200.0.0/16", dataPathPort: 4_789, wantedRole: "worker" },
-    },
-    peers: [peer(2), peer(3), peer(4)],
-    tasks: [],
-    ports: [
-      { kind: "port", publishedPort: 8_080, ...common, backends: onMesh(1, 2, 3) },
-      { kind: "port", publishedPort: 8_081, ...common, backends: onMesh(2) },
-    ],
-    networks: new Map([
-      [
-        network,
-        {
-          ...{ id: network, name: "app", vni: 4_097, mtu: 1_450 },
-          remotes: [
-            { address: "10.0.1.12", dataPathAddress: "192.0.2.2" },
-            { address: "10.0.1.13", dataPathAddress: "192.0.2.3" },
-          ],
-          services: [
-            {
-              ...{ kind: "service", networkId: network, serviceId: asId("web"), names: ["web"] },
-              backends: [backend("t1", "10.0.1.11"), backend("t2", "10.0.1.12"), backend("t3", "10.0.1.13")],
-            },
-          ],
-        },
-      ],
-    ]),
-  };
-  const listBackends = ({ ports, networks }: DesiredDataPlane) => [
-    ...ports.map((port) => port.backends.map(({ taskId }) => taskId).join()),
-    networks
-      .get(network)
-      ?.services[0]?.backends.map(({ taskId }) => taskId)
-      .join(),
-  ];
-
-  test("keeps all tasks as backends while all nodes respond", () => {
-    expect(withoutUnresponsiveBackends(desired, new Set())).toBe(desired);
-  });
-  test("skips tasks on unresponsive nodes unless the service has no other tasks", () => {
-    expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
-    expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
-  });
-  test("lists the proxy's backends that are on unresponsive nodes", () => {
-    const routed = {
-      ...desired,
-      ports: [],
-      networks: new Map(),
-      proxyBackends: ["10.200.1.2", "10.200.2.2", "10.200.3.2"],
-    };
-    expect([...getBackendNodeIndexes(routed)]).toEqual([2, 3]);
-    expect([...findUnresponsiveProxyBackends(routed, new Set([3]))]).toEqual(["10.200.3.2"]);
-  });
-  test("keeps the forwarding entries for tasks on unresponsive nodes", () => {
-    const { networks } = withoutUnresponsiveBackends(desired, new Set([2]));
-    expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
-  });
-  test("probes only the nodes that run backend tasks", () => {
-    expect([...getBackendNodeIndexes(desired)]).toEqual([2, 3]);
-    expect([getProbeAddress("10.200.0.0/16", 3), getProbeAddress("10.200.0.0/16", 259)]).toEqual([
-      "10.200.3.255",
-      "10.201.3.255",
-    ]);
-  });
+test("probes a node early on request, and stops probing a node that is no longer watched", () => {
+  const tracker = new LivenessTracker();
+  tracker.watch(new Set([1, 2, 3]), 0);
+  for (const { nodeIndex, sequence } of tracker.takeDueProbes(0)) tracker.recordResponse(nodeIndex, sequence);
+  tracker.watch(new Set([1, 2]), 100);
+  tracker.probeNow(new Set([2, 3]), 100);
+  expect(tracker.takeDueProbes(100)).toEqual([{ nodeIndex: 2, sequence: 2 }]);
 });
 
-test("lists a removed proxy backend for one more minute", () => {
-  const backends = new RecentProxyBackends();
-  backends.update(["10.200.2.2", "10.200.3.2"], 0);
-  expect([backends.update(["10.200.2.2"], 1_000), backends.update(["10.200.2.2"], 2_000)]).toEqual([
-    ["10.200.3.2"],
-    [],
-  ]);
-  expect([backends.expire(60_999), backends.addresses]).toEqual([false, ["10.200.2.2", "10.200.3.2"]]);
-  expect([backends.expire(61_000), backends.addresses]).toEqual([true, ["10.200.2.2"]]);
-});
-
-test("detects a failed node within four seconds of a requested probe", () => {
-  const nodes = new LivenessTracker();
-  nodes.watch(new Set([2, 3]), 0);
-  run(nodes, [0, 1_000], () => true);
-  nodes.probeNow(new Set([3]), 1_000);
-  expect(run(nodes, [1_000, 6_000], () => false).changes).toEqual(["5000: 3"]);
+test("probes the last address of a node's mesh subnet", () => {
+  expect([3, 259].map((index) => getProbeAddress("10.200.0.0/16", index))).toEqual(["10.200.3.255", "10.201.3.255"]);
 });

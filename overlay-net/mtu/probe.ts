@@ -3,6 +3,7 @@ import type { SelfItem } from "../../model/task/assignment.ts";
 import { meshVni } from "../ipam/vni.ts";
 import { getMeshMac } from "../links/names.ts";
 import { getProbeAddress } from "../mesh/liveness.ts";
+import { encodeTcpPacket, headerLength, tcpFlags, tcpProtocol } from "../mesh/packet.ts";
 import { encodeAddress, encodeMac } from "../netlink/address.ts";
 import { encodeUint16BigEndian } from "../netlink/wire.ts";
 
@@ -23,37 +24,25 @@ export interface Probe {
   readonly nonce: number;
 }
 
-const [tcp, syn, headerLength] = [6, 2, 20];
-
 /** The UDP payload of a probe whose inner packet is padded to `innerSize` bytes. */
 export function encodeProbe(
   self: Pick<SelfItem, "meshPool" | "slice">,
   { slice, size, nonce }: Probe,
   innerSize: number,
 ): Uint8Array {
-  const addresses = concatBytes(
-    [self.slice, slice].map((index) => encodeAddress(getProbeAddress(self.meshPool, index))),
+  const getAddress = (nodeIndex: number): Uint8Array => encodeAddress(getProbeAddress(self.meshPool, nodeIndex));
+  const packet = encodeTcpPacket(
+    { from: getAddress(self.slice), to: getAddress(slice) },
+    { fromPort: size, toPort: slice, sequence: nonce, flags: tcpFlags.syn },
   );
-  const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...addresses);
-  toDataView(ip).setUint16(10, computeChecksum(ip));
-  const segment = new Uint8Array(headerLength);
-  segment.set([...encodeUint16BigEndian(size), ...encodeUint16BigEndian(slice)]);
-  toDataView(segment).setUint32(4, nonce);
-  segment.set([0x50, syn], 12);
-  toDataView(segment).setUint16(16, computeChecksum(Uint8Array.of(...addresses, 0, tcp, 0, headerLength, ...segment)));
   const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...encodeUint16BigEndian(meshVni), 0);
   const ethernet = [encodeMac(getMeshMac(slice)), encodeMac(getMeshMac(self.slice)), encodeUint16BigEndian(0x0800)];
-  return concatBytes([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
+  return concatBytes([vxlan, ...ethernet, packet, new Uint8Array(innerSize - 2 * headerLength)]);
 }
 
 /** Parses the probe fields from an IPv4 response packet. Returns undefined if the packet is not a TCP packet. */
 export function parseProbeResponse(packet: Uint8Array): Probe | undefined {
-  if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
+  if (packet.length < 2 * headerLength || packet[9] !== tcpProtocol) return undefined;
   const segment = toDataView(packet.subarray(headerLength));
   return { slice: segment.getUint16(0), size: segment.getUint16(2), nonce: segment.getUint32(8) - 1 };
-}
-
-function computeChecksum(bytes: Uint8Array): number {
-  const sum = bytes.reduce((total, byte, at) => total + (at % 2 === 0 ? byte * 256 : byte), 0);
-  return (0xffff - (sum % 0xffff)) % 0xffff;
 }

@@ -4,17 +4,23 @@ import type { UdpFlow } from "../nft/udp-flow.ts";
 import { decodeAddress, kernelFamily } from "./address.ts";
 import { encodeMessage, parseAttributes } from "./wire.ts";
 
-/** A UDP conntrack entry, with the tuple that identifies it to the kernel. */
+/** A conntrack entry, with the tuple that identifies it to the kernel. */
 export interface TrackedFlow extends UdpFlow {
   readonly identity: Uint8Array;
+  /** The destination of the replies, before any SNAT is undone. */
+  readonly client: string;
+  readonly clientPort: number;
+  readonly hasReply: boolean;
 }
 
 const [list, remove, statistics] = [0x101, 0x102, 0x105];
 const nestedFlag = 0x8000;
-const udp = 17;
+const protocolNumbers = { tcp: 6, udp: 17 } as const;
+/** IPS_SEEN_REPLY, in the last byte of the status. */
+const seenReplyFlag = 2;
 const encodeHeader = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
 const ipv4Header = encodeHeader(4);
-const attribute = { original: 1, reply: 2 } as const;
+const attribute = { original: 1, reply: 2, status: 3 } as const;
 
 /** Builds the request that dumps all conntrack entries of one family. */
 export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Array {
@@ -42,19 +48,22 @@ export function buildDeleteFlowRequest({ identity, address }: TrackedFlow, seque
   ]);
 }
 
-/** Returns undefined for a non-UDP entry. */
-export function parseFlow(body: Uint8Array): TrackedFlow | undefined {
+/** Returns undefined for an entry of another protocol. */
+export function parseFlow(body: Uint8Array, protocol: "tcp" | "udp"): TrackedFlow | undefined {
   const attributes = parseAttributes(body, ipv4Header.length);
   const identity = attributes.get(attribute.original);
   const reply = attributes.get(attribute.reply);
   if (identity === undefined || reply === undefined) return undefined;
   const [originalTuple, replyTuple] = [parseTuple(identity), parseTuple(reply)];
-  if (originalTuple.protocol !== udp) return undefined;
+  if (originalTuple.protocol !== protocolNumbers[protocol]) return undefined;
   return {
     address: originalTuple.to,
     port: originalTuple.toPort,
     backend: replyTuple.from,
     backendPort: replyTuple.fromPort,
+    client: replyTuple.to,
+    clientPort: replyTuple.toPort,
+    hasReply: ((attributes.get(attribute.status)?.[3] ?? 0) & seenReplyFlag) !== 0,
     identity: identity.slice(),
   };
 }

@@ -95,7 +95,7 @@ function getChainNames(port: PortItem): readonly Script[] {
 }
 
 /**
- * Builds an incremental update of the nftables sets that list local tasks. Valid only if `buildNonIncrementalHostRules` returns
+ * Builds an incremental update of the nftables sets that list tasks. Valid only if `buildNonIncrementalHostRules` returns
  * the same script for `before` and `next`.
  */
 export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): Script {
@@ -125,8 +125,13 @@ function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
     // the rule looks them up in this set, which pairs each address with itself.
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
+    { name: script`rejected`, type, members: getRejectedMeshAddresses(desired).map(token.address) },
     ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
   ];
+}
+
+export function getRejectedMeshAddresses({ rejected = [] }: DesiredDataPlane): readonly string[] {
+  return rejected.flatMap(({ address, networkId }) => (networkId === undefined ? [address] : []));
 }
 
 function hasBackends(port: PortItem): boolean {
@@ -210,7 +215,7 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
 
 /**
  * Builds the chains that mark mesh connections with their ingress node and reject connections to tasks that have
- * exited.
+ * exited, or that are in the set `rejected`.
  */
 export function buildConnectionChains(
   family: IpFamily,
@@ -242,7 +247,9 @@ export function buildConnectionChains(
     script`chain dead {`,
     script`  type filter hook prerouting priority -90;`,
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
+    script`  ${ip} daddr @rejected goto refuse`,
     script`}`,
+    script`chain dead_out { type filter hook output priority -90; ${ip} daddr @rejected goto refuse; }`,
     script`chain refuse {`,
     script`  ${replyMarkMatch} meta mark set ct mark`,
     script`  meta l4proto tcp reject with tcp reset`,

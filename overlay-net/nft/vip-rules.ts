@@ -1,8 +1,9 @@
 import type { NetworkId } from "../../base/id.ts";
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
-import type { ServiceItem } from "../../model/task/assignment.ts";
+import type { ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
+import { getBothFamilies } from "../mesh/backends.ts";
 import { buildDnatRules, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 
@@ -59,6 +60,8 @@ export function buildBaseChains(family: IpFamily): readonly Script[] {
     // If no task is ready, connections are refused immediately instead of timing out.
     script`chain refuse {`,
     script`  type filter hook output priority 0;`,
+    // The `ct` expression enables conntrack even without a virtual IP, so that connections to dnsrr tasks can be found.
+    script`  ${ip} daddr @empty ct state related accept`,
     script`  ${ip} daddr @empty meta l4proto tcp reject with tcp reset`,
     script`  ${ip} daddr @empty reject`,
     script`}`,
@@ -71,15 +74,23 @@ export interface VirtualService {
   readonly isSticky?: true;
 }
 
-/** The services that have a virtual IP on one of these networks. */
+/**
+ * The services that have a virtual IP on one of these networks. A rejected task address is listed as a service without
+ * backends. The `refuse` chain runs after DNAT, so it rejects both direct and balanced traffic to that address.
+ */
 export function getVirtualServices(
   networks: ReadonlyMap<NetworkId, DesiredNetwork>,
   attached: readonly NetworkId[],
+  rejected: readonly TaskAddress[] = [],
 ): readonly VirtualService[] {
   return attached.flatMap((id) => {
     const network = networks.get(id);
     const services = network?.services ?? [];
-    return [...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService);
+    const addresses = rejected.flatMap((target) => (target.networkId === id ? getBothFamilies(target, networks) : []));
+    return [
+      ...addresses.map((address) => ({ address, backends: [] })),
+      ...[...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService),
+    ];
   });
 }
 

@@ -37,6 +37,7 @@ const many = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${i
 const addresses = new Map([
   ["web", ["10.0.1.100"]],
   ["tasks.web", many],
+  ["pair", ["10.0.1.2", "10.0.1.3"]],
 ]);
 const zone: Zone = {
   self: resolverAddress,
@@ -85,6 +86,19 @@ describe.runIf(hasNetworkNamespaces)("name resolution", () => {
       ["REFUSED", "REFUSED"],
     ]);
     expect(forwarded.sort()).toEqual(["web", "x0.example", "x1.example"]);
+  });
+
+  test("varies the first address when a client alternates between two names", async () => {
+    assigned.resolve(zone);
+    const client = await udp(task);
+    const firstAddresses = new Set<unknown>();
+    for (let round = 0; round < 40; round += 1) {
+      await queryResponseCode(client, "web");
+      client.send(encode({ type: "query", questions: [{ type: "A", name: "pair" }] }), 53, resolverAddress);
+      const [message] = await once(client, "message");
+      firstAddresses.add(decode(message).answers?.find((answer) => answer.type === "A")?.data);
+    }
+    expect(firstAddresses).toEqual(new Set(addresses.get("pair")));
   });
 
   test("delays its response to a query until the first assignments arrive", async () => {

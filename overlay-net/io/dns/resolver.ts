@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { createServer, type Server, type Socket as Stream } from "node:net";
 import { abortable } from "../../../base/io/abortable.ts";
@@ -54,7 +55,6 @@ export class Resolver {
   });
   /** Aborted when the first assignments have arrived. */
   readonly #assigned = new AbortController();
-  #rotation = 0;
   #host: { readonly address: string; readonly port: number; readonly listener: Listener } | undefined;
   readonly #listeners = new Set<Listener>();
 
@@ -144,8 +144,8 @@ export class Resolver {
   ): Promise<Uint8Array | undefined> {
     const query = parseQuery(message);
     if (query === undefined) return encodeFormatError(message);
-    this.#rotation += 1;
-    const options = { protocol, rotation: this.#rotation };
+    // With a counter, a client that repeats a sequence of queries could always get the same first address.
+    const options = { protocol, rotation: randomInt(2 ** 16) };
     const evictionController = new AbortController();
     const release = this.#queryLimiter.acquire(client, () => evictionController.abort());
     if (release === undefined) return encodeResponse(query, { code: "refused" }, options);

@@ -172,7 +172,15 @@ export class NetworkStack {
     });
   }
 
-  async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
+  udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
+    return this.#listFlows("udp", family);
+  }
+
+  tcpFlows(family: IpFamily): Promise<readonly TrackedFlow[]> {
+    return this.#listFlows("tcp", family);
+  }
+
+  async #listFlows(protocol: "tcp" | "udp", family: IpFamily): Promise<readonly TrackedFlow[]> {
     const socket = this.#getRulesSocket();
     return nftablesQueue.run(async () => {
       // Check the number of conntrack entries first, and skip the dump if there are none. Most of Skein's namespaces
@@ -180,7 +188,7 @@ export class NetworkStack {
       const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
       if (parseFlowCount(count) === 0) return [];
       const rows = await this.#request(socket, (sequence) => buildFlowsRequest(family, sequence), { isList: true });
-      return rows.flatMap((body) => parseFlow(body) ?? []);
+      return rows.flatMap((body) => parseFlow(body, protocol) ?? []);
     });
   }
 

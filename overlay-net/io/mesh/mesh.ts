@@ -22,16 +22,18 @@ import {
   hostTables,
   hostTablesDeletionScript,
 } from "../../nft/host-rules.ts";
+import { buildRetryRules, retryTable } from "../../nft/retry-rules.ts";
 import { joinScripts } from "../../nft/script.ts";
 import { buildVxlanSenderAllowRules, type Tunnels, usesIpv6Underlay } from "../../nft/tunnel-rules.ts";
 import { createStaleHostFlowFilter } from "../../nft/udp-flow.ts";
+import { buildZoneRules, zoneTable } from "../../nft/zone-rules.ts";
 import { LegacyReplyPath } from "../compat/reply-path.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
+import { OptionalTable } from "../nft/optional-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { SerialQueue } from "../serial-queue.ts";
-import { ConntrackZones } from "./zones.ts";
 
 export interface MeshOptions {
   readonly host: NetworkStack;
@@ -64,12 +66,14 @@ export class Mesh {
   #inputs: string | undefined;
   /** The UDP ports that were published at the time of the last conntrack cleanup. */
   #udpPorts: string | undefined;
-  readonly #zones: ConntrackZones;
+  readonly #zones: OptionalTable;
+  readonly #retries: OptionalTable;
   readonly legacyReplyPath: LegacyReplyPath;
 
   constructor(options: MeshOptions) {
     this.#options = options;
-    this.#zones = new ConntrackZones(options.host);
+    this.#zones = new OptionalTable(options.host, zoneTable);
+    this.#retries = new OptionalTable(options.host, retryTable);
     this.legacyReplyPath = new LegacyReplyPath(options.host);
   }
 
@@ -102,7 +106,7 @@ export class Mesh {
    */
   async isIntact(): Promise<boolean> {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
-    if (!(await this.#zones.isIntact())) return false;
+    if (!(await this.#zones.isIntact()) || !(await this.#retries.isIntact())) return false;
     if (this.#links === undefined || this.#applied === undefined) return true;
     const { desired, mtu } = this.#applied;
     if (usesIpv6Underlay(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
@@ -122,6 +126,7 @@ export class Mesh {
     await this.legacyReplyPath.remove(meshPool);
     await this.#options.host.nft(hostTablesDeletionScript);
     await this.#zones.remove();
+    await this.#retries.remove();
     await this.#options.host.applyIgnoringMissing(planMeshRemoval(await this.#observe(), meshPool));
   }
 
@@ -159,9 +164,9 @@ export class Mesh {
   async #applyRules(desired: DesiredDataPlane): Promise<void> {
     await this.#scriptQueue.run(async () => {
       const attached = this.#options.attached();
-      const { self, peers, ports, tasks, networks, resolverPort } = desired;
+      const { self, peers, ports, tasks, networks, resolverPort, rejected } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
-      const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
+      const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort, rejected]);
       // Skip the update if its inputs are unchanged. This case is common: most changes affect only a network's
       // services, and the host's rules do not refer to those services.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
@@ -173,7 +178,8 @@ export class Mesh {
       if (!wasUpdatedIncrementally || this.#rules !== before) {
         this.#rules = undefined;
         // The zones come first, so that no connection is established in the default zone.
-        await this.#zones.apply(self.meshPool);
+        await this.#zones.apply(buildZoneRules(self.meshPool));
+        await this.#retries.apply(buildRetryRules("host"));
         await this.#options.host.nft(buildHostRules(desired, attached));
         this.#senderFilter = buildVxlanSenderAllowRules({ ...desired, attached });
       }

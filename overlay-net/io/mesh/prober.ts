@@ -1,151 +1,183 @@
-import { connect, type Socket } from "node:net";
+import { isDeepStrictEqual } from "node:util";
+import type { MonotonicTime } from "../../../base/clock.ts";
+import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import { realClock } from "../../../base/io/real.ts";
-import type { PeerItem } from "../../../model/task/assignment.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Assignments } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
-import { getNodeGateway } from "../../ipam/node-index.ts";
-import {
-  findUnresponsiveProxyBackends,
-  getBackendNodeIndexes,
-  getProbeAddress,
-  LivenessTracker,
-  RecentProxyBackends,
-  withoutUnresponsiveBackends,
-} from "../../mesh/liveness.ts";
+import { BackendFailover, type FailoverPlan } from "../../mesh/failover.ts";
+import { LivenessTracker, probeIntervalMs, silenceMs } from "../../mesh/liveness.ts";
+import { encodeAnnouncement, encodeLivenessProbe } from "../../mesh/peer-message.ts";
+import { PeerSocket } from "./peer-socket.ts";
 
 export interface ProberOptions {
-  readonly log: (message: string) => void;
-  /** Called when a node becomes unresponsive or recovers. The result of `filterUnresponsive` then changes. */
+  readonly log: (message: string, error?: unknown) => void;
+  /** Called when the result of `plan` may have changed. */
   readonly onChange: () => void;
 }
 
-/** The probe timeout. */
-const probeTimeoutMs = 500;
-/** Any port works, because the peer rejects every connection to the probe address. */
-const port = 9;
+export type PeerHealth = Required<Pick<NodeDescription, "unreachablePeers" | "lossyPeers">>;
+
+/** With more peers, a node probes only the nodes of its backends. This is also the limit of each list in a report. */
+const maxPeers = 32;
+/** An announcement expires, because its sender may stop, or the announcement that replaces it may be lost. */
+const announcementMs = { repeat: 1_500, expiry: 15_000 } as const;
+/** Shorter delays need a precise timer. */
+const minCoalescedMs = 750;
 
 /**
- * Sends liveness probes over the routing mesh to every node that runs a backend of this node's load balancers. Traffic
- * can then avoid failed nodes even when there is no leader to update the assignments.
+ * Sends liveness probes over the routing mesh, and exchanges the lists of backends that are down. Traffic can then avoid
+ * failed nodes and tasks even when there is no leader to update the assignments.
  */
 export class Prober {
   readonly #options: ProberOptions;
-  readonly #livenessTracker = new LivenessTracker();
-  readonly #proxyBackends = new RecentProxyBackends();
-  readonly #openSockets = new Set<Socket>();
-  #desired: DesiredDataPlane | undefined;
-  #unresponsiveNodeIndexes: ReadonlySet<number> = new Set();
-  #timer: NodeJS.Timeout | undefined;
+  readonly #liveness = new LivenessTracker();
+  readonly #failover = new BackendFailover();
+  readonly #announcements = new Map<
+    number,
+    { readonly downTasks: readonly string[]; readonly expiresAt: MonotonicTime }
+  >();
+  #silent: ReadonlyMap<number, number> = new Map();
+  #health: PeerHealth = { unreachablePeers: [], lossyPeers: [] };
+  #announced = { tasks: "", at: 0 };
+  #socket: PeerSocket | undefined;
+  #failedRounds = 0;
+  #loop = new AbortController();
   #proxyListener: ((addresses: ReadonlySet<string>) => void) | undefined;
+  #healthListener: ((health: PeerHealth) => void) | undefined;
 
   constructor(options: ProberOptions) {
     this.#options = options;
   }
 
-  /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
-  filterUnresponsive(desired: DesiredDataPlane): DesiredDataPlane {
-    this.#desired = desired;
-    const now = realClock.monotonic();
-    const removedBackends = this.#proxyBackends.update(desired.proxyBackends ?? [], now);
-    this.#proxyBackends.expire(now);
-    const watched = { ...desired, proxyBackends: this.#proxyBackends.addresses };
-    this.#livenessTracker.watch(getBackendNodeIndexes(watched), now);
-    // The leader may have removed a backend because its node has failed.
-    const removed = { ...desired, ports: [], networks: new Map(), proxyBackends: removedBackends };
-    if (removedBackends.length > 0) this.#livenessTracker.probeNow(getBackendNodeIndexes(removed), now);
-    this.#unresponsiveNodeIndexes = this.#livenessTracker.silent;
-    this.#schedule();
-    this.#proxyListener?.(findUnresponsiveProxyBackends(watched, this.#unresponsiveNodeIndexes));
-    return withoutUnresponsiveBackends(desired, this.#unresponsiveNodeIndexes);
+  get health(): PeerHealth {
+    return this.#health;
   }
 
-  /** Registers a listener that receives the mesh addresses of the HTTP proxy's recent backends on unresponsive nodes. */
+  onHealth(listener: (health: PeerHealth) => void): void {
+    this.#healthListener = listener;
+  }
+
+  /** Registers a listener that receives the mesh addresses of the recent backends on lost nodes. */
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
     this.#proxyListener = listener;
   }
 
-  /** Probes one peer once. */
-  responds({ meshPool, slice: nodeIndex }: DesiredDataPlane["self"], peer: PeerItem): Promise<boolean> {
-    const addresses = { from: getNodeGateway(meshPool, nodeIndex), to: getProbeAddress(meshPool, peer.slice) };
-    return new Promise((resolve) => this.#connect(addresses, (result) => resolve(result === "answered")));
+  /** Combines the assigned state with the results of the probes. */
+  plan(assigned: DesiredDataPlane, assignments: Assignments): FailoverPlan {
+    const peers = { silent: this.#silent, announcements: this.#announcements };
+    const plan = this.#failover.plan(assigned, assignments, peers, realClock.monotonic());
+    this.#proxyListener?.(plan.lostMeshAddresses);
+    return plan;
   }
 
-  stop(): void {
-    this.#desired = undefined;
-    clearTimeout(this.#timer);
-    for (const socket of this.#openSockets) socket.destroy();
+  /** Probes the plan's nodes from now on. The mesh must already have the forwarding entries for these nodes. */
+  watch(plan: FailoverPlan): void {
+    const peers = plan.desired.peers.map(({ slice }) => slice);
+    // A faulty node is still probed after its tasks have moved, so that it is reported until it recovers.
+    const relevant = new Set([...plan.backendNodes, ...this.#silent.keys(), ...this.#liveness.lossy]);
+    const now = realClock.monotonic();
+    this.#liveness.watch(new Set(peers.filter((slice) => peers.length <= maxPeers || relevant.has(slice))), now);
+    this.#liveness.probeNow(plan.suspectNodes, now);
+    this.#loop.abort();
+    this.#loop = new AbortController();
+    const { signal } = this.#loop;
+    this.#run(plan, signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#options.log("failed to probe the other nodes", error);
+    });
   }
 
-  #schedule(): void {
-    clearTimeout(this.#timer);
-    const at = this.#livenessTracker.wakeAt;
-    if (this.#desired === undefined || at === undefined) return;
-    this.#timer = setTimeout(() => this.#sendProbes(), Math.max(0, at - realClock.monotonic()));
+  async stop(): Promise<void> {
+    this.#loop.abort();
+    await this.#closeSocket();
   }
 
-  #sendProbes(): void {
-    if (this.#desired === undefined) return;
-    const { self } = this.#desired;
-    if (this.#proxyBackends.expire(realClock.monotonic())) this.filterUnresponsive(this.#desired);
-    for (const nodeIndex of this.#livenessTracker.takeDueProbes(realClock.monotonic())) {
-      const from = getNodeGateway(self.meshPool, self.slice);
-      this.#connect({ from, to: getProbeAddress(self.meshPool, nodeIndex) }, (result) => {
-        this.#livenessTracker[result](nodeIndex, realClock.monotonic());
-        this.#reportChanges();
-        this.#schedule();
-      });
+  async #run(plan: FailoverPlan, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const now = realClock.monotonic();
+      const hasPeers = plan.desired.peers.length > 0;
+      if (hasPeers) this.#exchange(plan, now);
+      this.#reportChanges(plan);
+      if (now >= plan.wakeAt) this.#options.onChange();
+      if (!hasPeers && plan.wakeAt === Number.POSITIVE_INFINITY) return;
+      const delayMs =
+        this.#socket === undefined ? probeIntervalMs : Math.min(this.#liveness.wakeAt - now, probeIntervalMs);
+      await (delayMs >= minCoalescedMs ? waitCoalesced(delayMs, signal) : wait(Math.max(delayMs, 1), signal));
     }
-    this.#schedule();
   }
 
-  /** Uses TCP because the kernel rate-limits ICMP errors but not TCP resets. */
-  #connect(
-    { from, to }: { readonly from: string; readonly to: string },
-    done: (result: "answered" | "missed" | "failed") => void,
-  ): void {
-    // Bind to the node's mesh address, so that the probe fails if the mesh interface is missing. Otherwise the probe
-    // could reach an unrelated host.
-    const socket = connect({ host: to, port, localAddress: from });
-    this.#openSockets.add(socket);
-    let result: "answered" | "missed" | "failed" = "failed";
-    // After an event loop stall, timers fire before pending I/O is handled. `setImmediate` delays the timeout, so that
-    // the probe can still read a response that has already arrived.
-    const timer = setTimeout(() => {
-      setImmediate(() => {
-        if (!socket.destroyed) result = "missed";
-        socket.destroy();
-      });
-    }, probeTimeoutMs);
-    socket.on("connect", () => {
-      result = "answered";
-      socket.destroy();
-    });
-    socket.on("error", ({ code }: NodeJS.ErrnoException) => {
-      if (code === "ECONNREFUSED" || code === "ECONNRESET") result = "answered";
-    });
-    socket.on("close", () => {
-      clearTimeout(timer);
-      this.#openSockets.delete(socket);
-      done(result);
-    });
+  #exchange(plan: FailoverPlan, now: MonotonicTime): void {
+    try {
+      this.#socket ??= new PeerSocket(plan.desired.self);
+      this.#receive(this.#socket, now);
+      this.#announce(this.#socket, plan, now);
+      for (const { nodeIndex, sequence } of this.#liveness.takeDueProbes(now))
+        this.#socket.send(nodeIndex, (addresses) => encodeLivenessProbe(addresses, sequence));
+      this.#failedRounds = 0;
+    } catch (error) {
+      // A single failure is normal when mesh0 is recreated.
+      this.#failedRounds += 1;
+      if (this.#failedRounds === 3) this.#options.log("failed to probe the other nodes; retrying", error);
+      void this.#closeSocket();
+    }
   }
 
-  #reportChanges(): void {
-    const { silent } = this.#livenessTracker;
-    const newlyUnresponsive = [...silent].filter((nodeIndex) => !this.#unresponsiveNodeIndexes.has(nodeIndex));
-    const recoveredNodeIndexes = [...this.#unresponsiveNodeIndexes].filter((nodeIndex) => !silent.has(nodeIndex));
-    if (newlyUnresponsive.length + recoveredNodeIndexes.length === 0) return;
-    this.#unresponsiveNodeIndexes = silent;
-    for (const nodeIndex of newlyUnresponsive)
-      this.#logNode(
-        nodeIndex,
-        "is not responding on the routing mesh; routing requests to tasks on other nodes instead",
-      );
-    for (const nodeIndex of recoveredNodeIndexes) this.#logNode(nodeIndex, "is responding on the routing mesh again");
-    this.#options.onChange();
+  #receive(socket: PeerSocket, now: MonotonicTime): void {
+    let hasChanged = false;
+    for (const message of socket.read()) {
+      if ("sequence" in message) this.#liveness.recordResponse(message.nodeIndex, message.sequence);
+      else {
+        const { nodeIndex, downTasks } = message;
+        hasChanged ||= !isDeepStrictEqual(downTasks, this.#announcements.get(nodeIndex)?.downTasks ?? []);
+        this.#announcements.set(nodeIndex, { downTasks, expiresAt: now + announcementMs.expiry });
+      }
+    }
+    for (const [nodeIndex, { downTasks, expiresAt }] of this.#announcements) {
+      if (expiresAt > now) continue;
+      this.#announcements.delete(nodeIndex);
+      hasChanged ||= downTasks.length > 0;
+    }
+    if (hasChanged) this.#options.onChange();
   }
 
-  #logNode(nodeIndex: number, event: string): void {
-    const peer = this.#desired?.peers.find((candidate) => candidate.slice === nodeIndex);
-    if (peer !== undefined) this.#options.log(`node ${peer.nodeId} (${peer.dataPathAddress}) ${event}`);
+  #announce(socket: PeerSocket, { desired, downTasks }: FailoverPlan, now: MonotonicTime): void {
+    const tasks = downTasks.join();
+    if (tasks === this.#announced.tasks && (tasks === "" || now < this.#announced.at + announcementMs.repeat)) return;
+    for (const { slice } of desired.peers) socket.send(slice, (addresses) => encodeAnnouncement(addresses, downTasks));
+    this.#announced = { tasks, at: now };
+  }
+
+  #reportChanges({ desired: { peers }, backendNodes }: FailoverPlan): void {
+    const { silent, lossy } = this.#liveness;
+    const before = this.#silent;
+    if (silent.size + lossy.length + before.size + this.#health.lossyPeers.length === 0) return;
+    this.#silent = silent;
+    for (const { nodeId, dataPathAddress, slice } of peers) {
+      if (silent.has(slice) === before.has(slice) || !backendNodes.has(slice)) continue;
+      const event = silent.has(slice)
+        ? "is not responding on the routing mesh; routing requests to tasks on other nodes instead"
+        : "is responding on the routing mesh again";
+      this.#options.log(`node ${nodeId} (${dataPathAddress}) ${event}`);
+    }
+    if (!isDeepStrictEqual(silent, before)) this.#options.onChange();
+    const listIds = (matches: (nodeIndex: number) => boolean): readonly string[] =>
+      peers
+        .flatMap(({ nodeId, slice }) => (matches(slice) ? [nodeId] : []))
+        .sort()
+        .slice(0, maxPeers);
+    const health = {
+      unreachablePeers: listIds((nodeIndex) => (silent.get(nodeIndex) ?? 0) >= silenceMs.unreachable),
+      lossyPeers: listIds((nodeIndex) => lossy.includes(nodeIndex)),
+    };
+    if (isDeepStrictEqual(health, this.#health)) return;
+    this.#health = health;
+    this.#healthListener?.(health);
+  }
+
+  async #closeSocket(): Promise<void> {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    await socket?.close();
   }
 }

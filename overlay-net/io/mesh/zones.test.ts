@@ -3,20 +3,6 @@ import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { hasNetworkNamespaces, testsOtherVersions } from "../../../test/runner/host.ts";
 import { clientAddress, NamespaceCluster } from "../test/namespace-cluster.ts";
-import { ConntrackZones } from "./zones.ts";
-
-test("tolerates a kernel without conntrack zones, but no other error", async () => {
-  const failWith = (reason: string) =>
-    new ConntrackZones({
-      nft: () => Promise.reject(new Error(`Could not process rule: ${reason}`)),
-      hasTables: async () => false,
-    });
-  const zones = failWith("Operation not supported");
-  await zones.apply("10.200.0.0/16");
-  expect(await zones.isIntact()).toBe(true);
-  await zones.remove();
-  await expect(failWith("Cannot allocate memory").apply("10.200.0.0/16")).rejects.toThrow("memory");
-});
 
 /** Connects to each host from one source port, keeps the connections open, and prints the responses. */
 const samePortClient = `

@@ -6,10 +6,15 @@ import { Sandboxes } from "./sandboxes.ts";
 /** An existing namespace that the test does not modify. */
 const sandbox = "/proc/self/ns/net";
 
-let nft: ReturnType<typeof vi.spyOn<NetworkStack, "nft">>;
+const nft = vi.fn<(rules: string) => void>();
 beforeEach(() => {
   vi.useFakeTimers();
-  nft = vi.spyOn(NetworkStack.prototype, "nft").mockResolvedValue();
+  nft.mockClear();
+  // Simulates a kernel without conntrack timeout policies.
+  vi.spyOn(NetworkStack.prototype, "nft").mockImplementation(async (rules) => {
+    if (rules.includes("ct timeout")) throw new Error("Could not process rule: No such file or directory");
+    nft(rules);
+  });
   vi.spyOn(NetworkStack.prototype, "udpFlows").mockResolvedValue([]);
 });
 afterEach(() => {

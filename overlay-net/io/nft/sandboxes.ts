@@ -3,11 +3,13 @@ import { basename, dirname } from "node:path";
 import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
 import { runInParallel } from "../../../base/io/parallel.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { buildRetryRules } from "../../nft/retry-rules.ts";
 import { createStaleContainerFlowFilter, onlyAddsBackends, removesBackend } from "../../nft/udp-flow.ts";
 import { getFamilies, type VirtualService, vipTable6, vipTable6DeletionScript } from "../../nft/vip-rules.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { SerialQueue } from "../serial-queue.ts";
+import { applyIfSupported } from "./optional-table.ts";
 import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 
 /** The maximum number of namespaces updated concurrently. */
@@ -61,6 +63,7 @@ export class Sandboxes {
   readonly #debounce = new AdaptiveDebounce(debounceMs);
   #lastComparison: ServiceListComparison | undefined;
   #scripts = new VipScripts(false);
+  #supportsRetries = true;
 
   constructor(options: SandboxesOptions) {
     this.#options = options;
@@ -196,6 +199,8 @@ export class Sandboxes {
       this.#stacks.set(sandbox, stack);
       try {
         await this.#writeRules(stack, before, services);
+        if (this.#supportsRetries && (before === undefined || before.isNew))
+          this.#supportsRetries = await applyIfSupported(stack, buildRetryRules("container"));
         // After a restart, the previous services are unknown, so assume that a backend has been removed.
         if (before === undefined || this.#compareServiceLists(before.services, services).losesBackend)
           await deleteStaleFlows(stack, services);

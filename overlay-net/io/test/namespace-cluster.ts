@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly peers?: Partial<Record<NodeIndex, Partial<PeerItem>>>;
   /** The path of agent.ts. Set this to run a different version of Skein. */
   readonly agent?: string;
+  /** The Node.js script that the tasks run. */
+  readonly server?: string;
   /** Adds node 3, which runs no task. */
   readonly hasThirdNode?: boolean;
 }
@@ -76,6 +78,11 @@ export class NamespaceCluster {
     this.#agents.set(index, agent);
     await agent.readResponse();
     await this.#apply(index);
+  }
+
+  /** Applies the standard assignments on all nodes, with `edit` applied to each item. */
+  async assign(edit?: (item: AssignmentItem) => AssignmentItem): Promise<void> {
+    await Promise.all(this.#nodes.map((index) => this.#apply(index, edit)));
   }
 
   async killNode(index: NodeIndex): Promise<void> {
@@ -136,13 +143,13 @@ export class NamespaceCluster {
     await Promise.all(links);
   }
 
-  async #apply(index: NodeIndex): Promise<void> {
+  async #apply(index: NodeIndex, edit = (item: AssignmentItem) => item): Promise<void> {
     const peers = this.#nodes.map((slice): PeerItem => {
       const standard = { nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `10.99.${slice}.2` };
       return { kind: "peer", ...standard, ...this.#options.peers?.[slice] };
     });
     const { error } =
-      (await this.#agents.get(index)?.send({ kind: "apply", items: buildAssignments(index, peers) })) ?? {};
+      (await this.#agents.get(index)?.send({ kind: "apply", items: buildAssignments(index, peers).map(edit) })) ?? {};
     if (error !== undefined) throw new Error(`node ${index}: ${error}`);
   }
 
@@ -165,7 +172,7 @@ export class NamespaceCluster {
     await task.sh(`
       ip address add ${address} dev eth0; ip address add ${address6} dev eth0 nodad
       ip route add default via 10.0.1.1; ip route add default via fd60::1`);
-    await task.serve([process.execPath, "-e", echoServer]);
+    await task.serve([process.execPath, "-e", this.#options.server ?? echoServer]);
   }
 
   async #startGatewayTask(): Promise<void> {

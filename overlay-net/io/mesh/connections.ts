@@ -1,0 +1,80 @@
+import { randomInt } from "node:crypto";
+import type { NetworkId } from "../../../base/id.ts";
+import { getFamily, type IpFamily } from "../../../base/ip/address.ts";
+import { getBothFamilies } from "../../mesh/backends.ts";
+import type { ConnectionAction, FailoverPlan } from "../../mesh/failover.ts";
+import { encodeTcpPacket, tcpFlags } from "../../mesh/packet.ts";
+import { encodeAddress } from "../../netlink/address.ts";
+import type { TrackedFlow } from "../../netlink/flow.ts";
+import { isNamespace } from "../host/namespace.ts";
+import { closeSocket, runInNamespace } from "../kernel/ffi.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { openRawSocket, sendDatagram } from "../kernel/probe-sockets.ts";
+
+/**
+ * Runs the plan's actions on the connections of the host, and of the containers. `sandboxes` maps each container's
+ * namespace to its networks. Failures are logged.
+ */
+export async function runConnectionActions(
+  { actions, desired }: Pick<FailoverPlan, "actions" | "desired">,
+  sandboxes: ReadonlyMap<string, readonly NetworkId[]>,
+  log: (message: string, error: unknown) => void,
+): Promise<void> {
+  const all = actions.flatMap((action) =>
+    getBothFamilies(action, desired.networks).map((address) => ({ ...action, address })),
+  );
+  for (const sandbox of [undefined, ...sandboxes.keys()]) {
+    const own = all.filter(({ networkId }) =>
+      sandbox === undefined ? networkId === undefined : sandboxes.get(sandbox)?.some((id) => id === networkId),
+    );
+    for (const [family, group] of Map.groupBy(own, ({ address }) => getFamily(address))) {
+      await runInSandbox(sandbox, family, group).catch((error: unknown) => {
+        if (sandbox === undefined || isNamespace(sandbox)) log("failed to reset the connections to a lost task", error);
+      });
+    }
+  }
+}
+
+async function runInSandbox(
+  sandbox: string | undefined,
+  family: IpFamily,
+  actions: readonly ConnectionAction[],
+): Promise<void> {
+  const operations = new Set(actions.map((action) => `${action.do} ${action.address}`));
+  const has = (operation: ConnectionAction["do"], { backend }: TrackedFlow): boolean =>
+    operations.has(`${operation} ${backend}`);
+  const stack = new NetworkStack(sandbox);
+  try {
+    const flows = await stack.tcpFlows(family);
+    sendChallenges(
+      sandbox,
+      family,
+      flows.filter((flow) => flow.hasReply && has("challenge", flow)),
+    );
+    for (const flow of flows)
+      if (has("delete", flow) || (!flow.hasReply && has("rebalance", flow))) await stack.deleteFlow(flow);
+  } finally {
+    await stack.close();
+  }
+}
+
+/**
+ * A reset is valid only with the connection's exact sequence number, which conntrack does not reveal. But TCP responds
+ * to an unexpected SYN with an ACK that contains that number (RFC 5961). Unlike destroying sockets, this also works for
+ * clients outside the cluster. The packet is a SYN-ACK, because conntrack would classify a bare SYN as invalid.
+ */
+function sendChallenges(sandbox: string | undefined, family: IpFamily, flows: readonly TrackedFlow[]): void {
+  if (flows.length === 0) return;
+  const socket = runInNamespace(sandbox, () => openRawSocket(family));
+  try {
+    for (const { backend, backendPort, client, clientPort } of flows) {
+      const packet = encodeTcpPacket(
+        { from: encodeAddress(backend), to: encodeAddress(client) },
+        { fromPort: backendPort, toPort: clientPort, sequence: randomInt(2 ** 32), flags: tcpFlags.syn | tcpFlags.ack },
+      );
+      sendDatagram(socket, packet, client, 0);
+    }
+  } finally {
+    closeSocket(socket);
+  }
+}

@@ -1,0 +1,18 @@
+import { afterAll, beforeAll, beforeEach, describe, test } from "vitest";
+import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
+import { failureScenarios, greetingServer, restore } from "../test/failure-scenarios.ts";
+import { NamespaceCluster } from "../test/namespace-cluster.ts";
+
+describe.each([
+  { nftables: "the host's nftables", env: async () => ({}) },
+  { nftables: "nftables 0.9.8", env: () => prepareOlderNftables() },
+])("with $nftables", ({ env }) => {
+  let cluster: NamespaceCluster;
+  beforeAll(async () => {
+    cluster = await NamespaceCluster.start({ env: await env(), server: greetingServer });
+  }, 300_000);
+  afterAll(() => cluster.close());
+  beforeEach(() => restore(cluster));
+
+  test.each(Object.entries(failureScenarios))("%s", (_, scenario) => scenario(cluster));
+});

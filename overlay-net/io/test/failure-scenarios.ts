@@ -1,0 +1,224 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { asId } from "../../../base/id.ts";
+import { until } from "../../../deploy/tools/until.ts";
+import type { AssignmentItem } from "../../../model/task/assignment.ts";
+import type { Namespace } from "./namespace.ts";
+import { type NamespaceCluster, virtualIp } from "./namespace-cluster.ts";
+
+/*
+ * Failures of node 2 and of its task, with real packets. Each scenario starts with a healthy cluster. The scenarios do
+ * not use vitest, so that they can also run in a virtual machine.
+ */
+
+type Path = readonly [from: keyof NamespaceCluster["at"], host: string, port: number];
+type Edit = (item: AssignmentItem) => AssignmentItem;
+
+const balancedPaths: readonly Path[] = [
+  ["client", "10.99.1.2", 8_080],
+  ["client", "fd99:1::2", 8_080],
+  ["task1", virtualIp, 80],
+  ["task1", "fd60::64", 80],
+];
+const allPaths: readonly Path[] = [
+  ...balancedPaths,
+  ["node1", "127.0.0.1", 8_080],
+  ["task1", "10.99.1.2", 8_080],
+  // The paths of the HTTP proxy and of dnsrr.
+  ["node1", "10.200.2.10", 80],
+  ["task1", "10.0.1.12", 80],
+  ["task1", "fd60::c", 80],
+];
+
+/** Sends a greeting, and then echoes. */
+export const greetingServer = `
+  net.createServer((socket) => { socket.on("error", () => {}).write(socket.localAddress + "\\n"); socket.pipe(socket) })
+    .listen(80, "::", () => console.log("listening"))`;
+
+/**
+ * Delays VXLAN packets to node 1, because not every kernel has netem. It also completes the checksums of the task's
+ * segments, which the sender has left to the network card.
+ */
+const delayLine = `
+  const socket = dgram.createSocket("udp4", (packet) => {
+    const tcp = packet.subarray(packet[22] >> 4 === 4 ? 42 : 62);
+    const sum = tcp.reduce((total, byte, at) => total + (at % 2 ? byte : byte * 256), 0);
+    if (tcp.length >= 20 && tcp.readUInt16BE(0) === 80) tcp.writeUInt16BE(0xffff - (sum % 0xffff), 16);
+    setTimeout(() => socket.send(packet, 4789, "10.99.1.2"), 2500);
+  });
+  socket.bind(4789, () => console.log("listening"))`;
+
+export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluster) => Promise<void>>> = {
+  "balances a repeated SYN again, without skeind": async (cluster) => {
+    await cluster.killNode(1);
+    await cut(cluster);
+    // Without retries, half of the connections fail. With at least four attempts, one in 16 fails.
+    for (const greetings of await Promise.all(balancedPaths.map((path) => connectMany(cluster, path, 60, 9))))
+      assert.ok(greetings.length >= 46, `${greetings.length} of 60 connections succeeded`);
+    await cluster.startNode(1);
+  },
+
+  "loses no new connection when a node dies": async (cluster) => {
+    await cut(cluster);
+    await assertAllConnect(cluster);
+  },
+
+  "reaches a backend with a round-trip time of 2.5 seconds": async (cluster) => {
+    await cluster.assign(keepBackend("t2"));
+    await cluster.at.router.serve([process.execPath, "-e", delayLine]);
+    await cluster.at.router.sh(`nft 'table ip fault {
+      chain arriving { type filter hook prerouting priority 0; iifname to2 udp dport 4789 ip daddr set 10.99.2.1; }
+      chain leaving { type filter hook postrouting priority 0; udp sport 4789 ip saddr set 10.99.2.2; }; }'`);
+    await assertAllConnect(cluster);
+  },
+
+  "keeps open connections across an interruption, and after their backend is removed": async (cluster) => {
+    const clients = await openConnections(cluster);
+    await cluster.assign();
+    await cut(cluster);
+    await waitForBackend(cluster, false);
+    await heal(cluster);
+    await waitForBackend(cluster, true);
+    await cluster.assign(keepBackend("t1"));
+    for (const client of clients) client.send("still open");
+    await assertNextLines(clients, /^still open$/);
+  },
+
+  "resets waiting clients when their task is lost": async (cluster) => {
+    const clients = await openConnections(cluster);
+    await cut(cluster);
+    await cluster.assign(keepBackend("t1"));
+    await assertNextLines(clients, /reset by peer/);
+  },
+
+  "resets waiting clients when their node returns without their connections": async (cluster) => {
+    const clients = await openConnections(cluster);
+    await cluster.assign();
+    await cut(cluster);
+    await waitForBackend(cluster, false);
+    await cluster.at.task2.sh(
+      "nft 'table inet fault { chain c { type filter hook input priority 0; tcp dport 80 reject with tcp reset; }; }'",
+    );
+    await heal(cluster);
+    await assertNextLines(clients, /reset by peer/);
+    await cluster.at.task2.sh("nft delete table inet fault");
+  },
+
+  "resets and rejects connections to a fenced task that is still running": async (cluster) => {
+    const clients = await openConnections(cluster);
+    const fenced = [{ address: "10.200.2.10" }, { address: "10.0.1.12", networkId: asId<"network">("n-app") }];
+    await cluster.assign((item) =>
+      item.kind === "peer" && item.slice === 2 ? { ...item, fenced } : keepBackend("t2")(item),
+    );
+    await assertNextLines(clients, /reset by peer/);
+    await assertNextLines(
+      allPaths.map((path) => new Client(cluster.at[path[0]], path)),
+      /Connection refused/,
+    );
+  },
+
+  "sends nothing to a task that only its own node has found to be down": async (cluster) => {
+    await cluster.assign((item) => (item.kind === "task" && item.id === "t2" ? { ...item, isDown: true } : item));
+    await waitForBackend(cluster, false);
+    for (const path of [...balancedPaths, ["client", "10.99.2.2", 8_080], ["task2", virtualIp, 80]] as const)
+      assert.match((await connectMany(cluster, path, 12, 30)).join(""), /^(::ffff:10.0.1.11|fd60::b){12}$/);
+  },
+
+  "loses no new connection without conntrack timeout policies": async (cluster) => {
+    for (const namespace of [cluster.at.node1, cluster.at.task1])
+      await namespace.sh("nft flush table inet skein-retry");
+    await cut(cluster);
+    await assertAllConnect(cluster);
+    await cluster.startNode(1);
+  },
+};
+
+/** Undoes the failure of a scenario. */
+export async function restore(cluster: NamespaceCluster): Promise<void> {
+  await heal(cluster);
+  await cluster.assign();
+  await waitForBackend(cluster, true);
+}
+
+function cut({ at }: NamespaceCluster): Promise<string> {
+  return at.router.sh(
+    "nft 'table ip fault { chain c { type filter hook forward priority 0; iifname to2 drop; oifname to2 drop; }; }'",
+  );
+}
+
+function heal({ at }: NamespaceCluster): Promise<string> {
+  return at.router.sh("nft 'table ip fault; delete table ip fault'");
+}
+
+function keepBackend(id: string): Edit {
+  const keep = <Item extends { readonly backends: readonly { readonly taskId: string }[] }>(item: Item): Item => ({
+    ...item,
+    backends: item.backends.filter(({ taskId }) => taskId === id),
+  });
+  return (item) => (item.kind === "port" || item.kind === "service" ? keep(item) : item);
+}
+
+/** Waits until all load balancers on node 1 have added or removed task 2. */
+async function waitForBackend({ at }: NamespaceCluster, isUsed: boolean): Promise<void> {
+  await until({ what: `task 2 to be ${isUsed ? "used" : "avoided"}`, timeoutMs: 60_000, everyMs: 300 }, async () => {
+    const rules = await Promise.all([
+      at.node1.sh("nft list chain ip6 skein-mesh port-tcp-8080"),
+      at.task1.sh("nft list table ip skein"),
+    ]);
+    return rules.every((text) => /ac8:20a|10\.0\.1\.12/.test(text) === isUsed);
+  });
+}
+
+/** Opens connections concurrently, and returns the greetings that arrive in time. */
+async function connectMany(
+  { at }: NamespaceCluster,
+  [from, host, port]: Path,
+  count: number,
+  seconds: number,
+): Promise<readonly string[]> {
+  const loop = `for _ in {1..${count}}; do { read -r line </dev/tcp/${host}/${port} && echo "$line"; } & done; wait`;
+  return (await at[from].sh(`timeout ${seconds} bash --norc -c '${loop}' || :`)).match(/.+/g) ?? [];
+}
+
+async function assertAllConnect(cluster: NamespaceCluster): Promise<void> {
+  const greetings = await Promise.all(balancedPaths.map((path) => connectMany(cluster, path, 20, 40)));
+  assert.deepEqual(
+    greetings.map(({ length }) => length),
+    [20, 20, 20, 20],
+  );
+}
+
+/** Opens an idle connection to task 2 on every path. */
+async function openConnections(cluster: NamespaceCluster): Promise<readonly Client[]> {
+  await cluster.assign(keepBackend("t2"));
+  const clients = allPaths.map((path) => new Client(cluster.at[path[0]], path));
+  await assertNextLines(clients, /10\.0\.1\.12$|^fd60::c$/);
+  return clients;
+}
+
+async function assertNextLines(clients: readonly Client[], expected: RegExp): Promise<void> {
+  const lines = await Promise.all(clients.map((client) => client.readLine()));
+  assert.deepEqual(
+    lines.flatMap((line, at) => (expected.test(line) ? [] : `${allPaths[at]?.join(" ")}: ${line}`)),
+    [],
+  );
+}
+
+/** A TCP client that prints the received data and its errors. It exits after a minute, or with this process. */
+class Client {
+  readonly send: (line: string) => void;
+  readonly #lines: AsyncIterator<string, undefined>;
+
+  constructor(namespace: Namespace, [, host, port]: Path) {
+    const script = `exec 2>&1 3<>/dev/tcp/${host}/${port} || exit; LC_ALL=C cat <&3 & cat >&3; kill $!`;
+    const [command = "", ...args] = namespace.inside(["timeout", "60", "bash", "--norc", "-c", script]);
+    const child = spawn(command, args);
+    this.send = (line) => void child.stdin.write(`${line}\n`);
+    this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  }
+
+  async readLine(): Promise<string> {
+    return (await this.#lines.next()).value ?? "timed out";
+  }
+}

@@ -1,0 +1,194 @@
+import type { MonotonicTime } from "../../base/clock.ts";
+import type { Assignments, TaskAddress } from "../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { type Backend, createOwnerLookup, getAddressKey, listBackends, withoutBackends } from "./backends.ts";
+import { silenceMs } from "./liveness.ts";
+import { getTaskTag } from "./peer-message.ts";
+
+/** The state of the other nodes, by node index. */
+export interface PeerStates {
+  /** See `LivenessTracker.silent`. */
+  readonly silent: ReadonlyMap<number, number>;
+  /** The tags of the tasks that each node has announced as down. */
+  readonly announcements: ReadonlyMap<number, { readonly downTasks: readonly string[] }>;
+}
+
+/** An operation on the TCP connections to an address. */
+export interface ConnectionAction extends TaskAddress {
+  /**
+   * - `rebalance` deletes the conntrack entries of unanswered SYNs, so that the next SYN selects another backend.
+   * - `challenge` makes each client send an ACK. The response is a reset if the address is rejected, or if the task no
+   *   longer has the connection. A working connection is not affected.
+   * - `delete` deletes all conntrack entries, so that another backend resets a client that has missed the challenges.
+   */
+  readonly do: "rebalance" | "challenge" | "delete";
+}
+
+export interface FailoverPlan {
+  /** The desired state without the failed backends, and with the lost addresses in `rejected`. */
+  readonly desired: DesiredDataPlane;
+  /** The actions to run once `desired` has been applied. */
+  readonly actions: readonly ConnectionAction[];
+  /** The nodes that run current or recently removed backends. */
+  readonly backendNodes: ReadonlySet<number>;
+  /** The nodes that have just had a backend removed, possibly because they have failed. */
+  readonly suspectNodes: ReadonlySet<number>;
+  /** The mesh addresses of the current and recently removed backends on lost nodes. */
+  readonly lostMeshAddresses: ReadonlySet<string>;
+  /** The tags of this node's backends that are down. */
+  readonly downTasks: readonly string[];
+  /** The time at which the plan changes without a new input. */
+  readonly wakeAt: MonotonicTime;
+}
+
+/** Longer than a task is drained, plus the time until its node is found to be lost. */
+const removedBackendMs = 60_000;
+/** A challenge can be lost, so it is repeated. A lost address is rejected until the last step. */
+const resetSteps = ["challenge", "challenge", "challenge", "delete"] as const;
+const resetStepMs = 2_000;
+
+interface BackendRecord {
+  readonly target: TaskAddress;
+  readonly nodeIndex: number;
+  removedAt: MonotonicTime | undefined;
+  state: "up" | "silent" | "down";
+  /** Set once the node has been silent. It may have rebooted, without closing its connections. */
+  wasSilent: boolean;
+}
+
+/**
+ * Decides which backends get no new connections, and which lose their open connections. Neither the removal of a
+ * backend nor a few seconds of silence reset a connection on their own: a node is also marked as down if only its
+ * `skeind` has stopped, and TCP survives a short interruption.
+ */
+export class BackendFailover {
+  readonly #records = new Map<string, BackendRecord>();
+  #resets = new Map<string, { readonly step: number; readonly dueAt: MonotonicTime }>();
+  readonly #actions: ConnectionAction[] = [];
+
+  plan(assigned: DesiredDataPlane, assignments: Assignments, peers: PeerStates, now: MonotonicTime): FailoverPlan {
+    const findOwner = createOwnerLookup(assigned, assignments);
+    const balanced = listBackends(assigned);
+    const proxied = (assigned.proxyBackends ?? []).map((address) => [address, { address }] as const);
+    const suspectNodes = this.#updateRecords(new Map([...proxied, ...balanced]), findOwner, now);
+    const downTasks = this.#updateStates(balanced, peers, { nodeIndex: assigned.self.slice, assignments });
+    // Tasks that are down go first, because a task on a silent node is the better last resort.
+    const usable = withoutBackends(withoutBackends(assigned, this.#listKeys("down")), this.#listKeys("silent"));
+    const used = usable === assigned ? balanced : listBackends(usable);
+    const nodes = new Set([assigned.self, ...assigned.peers].map(({ slice }) => slice));
+    const isSilentFor = (ms: number, { nodeIndex }: BackendRecord): boolean =>
+      !nodes.has(nodeIndex) || (peers.silent.get(nodeIndex) ?? 0) >= ms;
+    const lost = [...this.#records].filter(([key, record]) =>
+      record.removedAt === undefined
+        ? isSilentFor(silenceMs.abandoned, record) && balanced.has(key) && !used.has(key)
+        : isSilentFor(silenceMs.lost, record) || (record.wasSilent && findOwner(record.target) === undefined),
+    );
+    const rejected = this.#advanceResets(
+      lost.map(([, { target }]) => target),
+      assigned.rejected ?? [],
+      now,
+    );
+    const records = [...this.#records.values()];
+    const onLostNodes = records.filter(
+      (record) => record.target.networkId === undefined && isSilentFor(silenceMs.lost, record),
+    );
+    return {
+      desired: rejected.length === 0 ? usable : { ...usable, rejected },
+      actions: this.#actions.splice(0),
+      backendNodes: new Set(records.map(({ nodeIndex }) => nodeIndex)),
+      suspectNodes,
+      lostMeshAddresses: new Set(onLostNodes.map(({ target }) => target.address)),
+      downTasks,
+      wakeAt: [...this.#resets.values()].reduce((at, { dueAt }) => Math.min(at, dueAt), Number.POSITIVE_INFINITY),
+    };
+  }
+
+  /** Returns the nodes of the backends that have been removed since the last call. */
+  #updateRecords(
+    backends: ReadonlyMap<string, Backend>,
+    findOwner: (address: TaskAddress) => number | undefined,
+    now: MonotonicTime,
+  ): ReadonlySet<number> {
+    const suspectNodes = new Set<number>();
+    for (const [key, record] of this.#records) {
+      if (!backends.has(key) && record.removedAt === undefined) suspectNodes.add(record.nodeIndex);
+      record.removedAt = backends.has(key) ? undefined : (record.removedAt ?? now);
+      // A reused address must not be rejected. Its new owner resets the old connections.
+      const isReused = (findOwner(record.target) ?? record.nodeIndex) !== record.nodeIndex;
+      if (isReused && record.wasSilent) this.#actions.push({ ...record.target, do: "challenge" });
+      if (isReused || now - (record.removedAt ?? now) >= removedBackendMs) this.#records.delete(key);
+    }
+    for (const [key, backend] of backends) if (!this.#records.has(key)) this.#addRecord(backend, findOwner(backend));
+    return suspectNodes;
+  }
+
+  #addRecord({ address, networkId }: Backend, nodeIndex: number | undefined): void {
+    if (nodeIndex === undefined) return;
+    const target = { address, ...(networkId && { networkId }) };
+    this.#records.set(getAddressKey(target), {
+      target,
+      nodeIndex,
+      removedAt: undefined,
+      state: "up",
+      wasSilent: false,
+    });
+  }
+
+  /** Returns the tags of the local backends that are down. */
+  #updateStates(
+    backends: ReadonlyMap<string, Backend>,
+    { silent, announcements }: PeerStates,
+    local: { readonly nodeIndex: number; readonly assignments: Assignments },
+  ): readonly string[] {
+    const downTasks = new Set<string>();
+    const isDown = (nodeIndex: number, taskId: Backend["taskId"]): boolean => {
+      if (taskId === undefined) return false;
+      if (nodeIndex !== local.nodeIndex)
+        return announcements.get(nodeIndex)?.downTasks.includes(getTaskTag(taskId)) === true;
+      // The worker omits the items of terminated tasks.
+      const item = local.assignments.get(`task/${taskId}`);
+      if (item?.kind === "task" && item.isDown !== true) return false;
+      downTasks.add(getTaskTag(taskId));
+      return true;
+    };
+    for (const [key, record] of this.#records) {
+      if (silent.has(record.nodeIndex)) this.#setState(record, "silent");
+      else this.#setState(record, isDown(record.nodeIndex, backends.get(key)?.taskId) ? "down" : "up");
+    }
+    return [...downTasks].sort();
+  }
+
+  #setState(record: BackendRecord, state: BackendRecord["state"]): void {
+    if (record.state === state) return;
+    record.state = state;
+    record.wasSilent ||= state === "silent";
+    if (record.wasSilent) this.#actions.push({ ...record.target, do: state === "silent" ? "rebalance" : "challenge" });
+  }
+
+  #listKeys(state: BackendRecord["state"]): ReadonlySet<string> {
+    return new Set([...this.#records].flatMap(([key, record]) => (record.state === state ? [key] : [])));
+  }
+
+  /** Runs the due steps of each reset, and returns the addresses to reject. */
+  #advanceResets(
+    lost: readonly TaskAddress[],
+    fenced: readonly TaskAddress[],
+    now: MonotonicTime,
+  ): readonly TaskAddress[] {
+    const rejected = new Map(fenced.map((target) => [getAddressKey(target), target]));
+    const previous = this.#resets;
+    this.#resets = new Map();
+    for (const [key, target] of new Map([...lost, ...fenced].map((address) => [getAddressKey(address), address]))) {
+      let { step, dueAt } = previous.get(key) ?? { step: 0, dueAt: now };
+      const action = resetSteps[step];
+      if (action !== undefined && dueAt <= now) {
+        this.#actions.push({ ...target, do: action });
+        step += 1;
+        dueAt = step < resetSteps.length ? now + resetStepMs : Number.POSITIVE_INFINITY;
+      }
+      this.#resets.set(key, { step, dueAt });
+      if (step < resetSteps.length) rejected.set(key, target);
+    }
+    return [...rejected.values()];
+  }
+}

@@ -1,0 +1,51 @@
+import { linkNames } from "../links/names.ts";
+import { defineTable } from "./builders.ts";
+import { joinScripts, type Script, script } from "./script.ts";
+
+/*
+ * Conntrack sends a retransmitted SYN to the same backend as the first SYN, even if that backend is dead. These rules
+ * make the entry of an unanswered SYN expire, so that the retransmission is balanced again. No request is repeated,
+ * because the client has not sent any data yet.
+ *
+ * The rules have their own table, because conntrack timeout policies are an optional kernel feature, and because
+ * deleting a policy makes the kernel scan all connections.
+ */
+
+export const retryTable = script`inet skein-retry`;
+
+/** Builds the nft script that creates or updates the table, for published ports or for virtual IPs. */
+export function buildRetryRules(place: "host" | "container"): Script {
+  const path = place === "host" ? script`oifname "${linkNames.mesh}"` : script`oifname != "lo"`;
+  const body = [
+    // The kernel applies these policies to IPv6 too.
+    script`ct timeout short { protocol tcp; l3proto ip; policy = { syn_sent: 1 }; }`,
+    script`ct timeout long { protocol tcp; l3proto ip; policy = { syn_sent: 4 }; }`,
+    // All SYNs of a connection have the same sequence number. After three attempts, the backend gets more time, so that
+    // it stays reachable over a slow link. If the set is full, the short timeout applies.
+    script`set attempts { typeof tcp sequence; flags dynamic, timeout; timeout 10s; gc-interval 5s; }`,
+    script`chain attempt {`,
+    script`  update @attempts { tcp sequence limit rate over 1/minute burst 3 packets } ct timeout set "long" accept`,
+    script`  ct timeout set "short"`,
+    script`}`,
+    script`chain requests {`,
+    script`  type filter hook postrouting priority 0;`,
+    script`  tcp flags and (syn | ack) == syn ct status dnat ${path} goto attempt`,
+    script`}`,
+    ...(place === "container" ? lateReplyChain : []),
+  ];
+  return joinScripts(
+    [script`table ${retryTable}`, script`flush table ${retryTable}`, ...defineTable(retryTable, body)],
+    "\n",
+  );
+}
+
+/**
+ * The container would respond to the SYN-ACK of an expired attempt with a reset, which could abort a later attempt on
+ * the same backend. The host already drops invalid packets from the mesh.
+ */
+const lateReplyChain = [
+  script`chain late_replies {`,
+  script`  type filter hook input priority 0;`,
+  script`  tcp flags and (syn | ack) == syn | ack ct state invalid drop`,
+  script`}`,
+];
