@@ -27,6 +27,8 @@ export interface VmOptions {
    */
   readonly ports?: readonly { readonly host: number; readonly guest: number }[];
   readonly memoryMebibytes?: number;
+  /** Defaults to the kernel of the host's Debian release. */
+  readonly kernel?: Kernel;
 }
 
 export interface Vm {
@@ -53,7 +55,7 @@ export async function createDisk(path: string, mebibytes: number): Promise<void>
  * time.
  */
 export async function startVm(options: VmOptions): Promise<Vm> {
-  const kernel = await fetchDebianKernel();
+  const kernel = options.kernel ?? (await fetchDebianKernel());
   const directories = ["/usr", "/etc", ...(options.directories ?? [])];
   const shares = [
     ...directories.map((path) => ({ host: path, guest: path })),
