@@ -147,6 +147,22 @@ export async function waitUntilHealthy(): Promise<void> {
     const managersUp = rows.filter((row) => /^Ready (Leader|Reachable)$/.test(row)).length;
     return rows.length === 5 && rows.every((row) => row.startsWith("Ready")) && managersUp === 3;
   });
+  await eventually("no flapping node", resetFlappingNodes);
+}
+
+/** The failures of consecutive tests add up to flapping, which would change the placement in the next test. */
+async function resetFlappingNodes(): Promise<boolean> {
+  const format = "{{.ID}} {{.Spec.Availability}} {{.Status.Message}}";
+  const { code, stdout } = await dockerTry("m1", "node", "inspect", "--format", format, ...nodeNames);
+  for (const [, id = ""] of stdout.matchAll(/^(\w+) active .*flapping/gm)) {
+    // The update fails if the node sends a report between the CLI's read and its write.
+    for (const availability of ["pause", "active"])
+      await eventually(
+        `availability ${availability}`,
+        async () => (await dockerTry("m1", "node", "update", "--availability", availability, id)).code === 0,
+      );
+  }
+  return code === 0;
 }
 
 /** Removes every service and waits until no task container is left on any engine. */
