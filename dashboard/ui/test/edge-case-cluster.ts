@@ -32,17 +32,7 @@ export function edgeCaseCluster(): Change[] {
       manager: { raftId: 1 } as never,
       spec: { Labels: {}, Role: "manager", Availability: "active" },
     }),
-    sample.node("n2", "ip-10-181-204-117.eu-central-1.compute.internal.example.com", {
-      conditions: [
-        {
-          kind: "no-data-path",
-          since: at - minute,
-          detail: "overlay traffic cannot reach the node at 10.0.0.2",
-          state: "active",
-        },
-        { kind: "low-memory", since: at - minute, detail: "the host has almost no memory available", state: "active" },
-      ],
-    }),
+    sample.node("n2", "ip-10-181-204-117.eu-central-1.compute.internal.example.com"),
     sample.node("n3", "w3", {
       status: {
         state: "down",

@@ -91,6 +91,7 @@ export const scenes: Readonly<Record<string, (tour: Tour, cluster: MemoryCluster
   container: tourContainer,
   empty: tourEmptyCluster,
   edge: tourEdgeCases,
+  conditions: tourConditions,
 };
 
 async function signIn(tour: Tour, cluster: MemoryCluster): Promise<void> {
@@ -334,6 +335,17 @@ async function tourEmptyCluster(tour: Tour, cluster: MemoryCluster): Promise<voi
   await tour.showPages({ overview: "/", ...pages });
 }
 
+async function tourConditions(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  const planned = new PlannedCluster(cluster);
+  await planned.deployShop();
+  cluster.endpoint.manager.states.set(asId("m1"), { leader: true, reachable: true });
+  planned.play("describe w1 unreachable=w2", "describe w2 memory=low", "wait 30000");
+  await signIn(tour, cluster);
+  await tour.go("/nodes");
+  await tour.page.getByText("peer unreachable", { exact: true }).waitFor();
+  await tour.show("nodes");
+}
+
 /** Long names, failures, a read-only user, a lost connection and the sign-in page. */
 async function tourEdgeCases(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const { page, user } = tour;
@@ -348,7 +360,6 @@ async function tourEdgeCases(tour: Tour, cluster: MemoryCluster): Promise<void> 
     stack: "/stacks/shop",
     nodes: "/nodes",
     node: "/nodes/n3",
-    conditions: "/nodes/n2",
     missing: "/services/none",
   });
   cluster.endpoint.caller = { name: "visitor", role: "view" };

@@ -11,6 +11,7 @@ export function NodeSummary(): ReactNode {
   const nodes = getSortedNodes(cluster);
   const readyNodes = nodes.filter(({ state }) => state === "ready");
   const activeNodes = readyNodes.filter(({ availability }) => availability === "active");
+  const impairedCount = readyNodes.filter(({ conditions }) => conditions !== undefined).length;
   const statuses = nodes.filter(({ isManager }) => isManager).map((node) => getManagerStatus(cluster, node));
   const reachableCount = statuses.filter((status) => status === "leader" || status === "reachable").length;
   const areStatusesKnown = !statuses.includes(undefined);
@@ -28,7 +29,7 @@ export function NodeSummary(): ReactNode {
         value={`${readyNodes.length} of ${nodes.length}`}
         isBad={readyNodes.length < nodes.length}
       >
-        {activeNodes.length} accepting tasks
+        {impairedCount > 0 ? `${impairedCount} with a condition` : `${activeNodes.length} accepting tasks`}
       </SummaryStatistic>
       <SummaryStatistic
         title="Managers reachable"
