@@ -119,14 +119,14 @@ describe("upgrade", () => {
   test("reports the problems of all nodes at once, and changes nothing", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1 w2 w3");
     fleet.server("m2").facts = { architecture: "arm64" };
-    fleet.server("m3").facts = { version: "0.3.0" };
+    fleet.server("m3").facts = { version: "0.4.0" };
     fleet.server("w1").labels = {};
     fleet.server("w2").labels = { "skein.ssh": "m1" };
     fleet.server("w3").labels = { "skein.ssh": "-oProxyCommand=id" };
     const message = await upgrade(fleet).catch(String);
     for (const text of [
       "m2: found no Skein package for arm64",
-      "m3: version 0.3.0",
+      "m3: version 0.4.0",
       "w1: the node has no SSH address",
       "w2: the SSH address m1 belongs to a different host",
       "w3: invalid SSH address",
