@@ -10,6 +10,7 @@ import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
+import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 import { getRouteReadiness, listCheckedPorts, type PortCheck, type RouteReadiness } from "./route-readiness.ts";
 
@@ -20,7 +21,7 @@ export interface TaskContext {
   /** True if the task is no longer assigned to this node. Its container must then be removed. */
   readonly isUnassigned: boolean;
   /** The last report about the task, if there is one. */
-  readonly report?: TaskReport;
+  readonly report?: LocalReport;
   /** The time when this process created the last report, or loaded it from disk after a restart. */
   readonly reportedAt: MonotonicTime;
   /** The task's container, if there is one. */
@@ -40,6 +41,8 @@ export interface TaskContext {
   readonly awaitsVolume?: boolean;
   readonly path: DataPlaneStatus;
   readonly stop?: StopProgress;
+  /** The time since which the node has been searching for a leader. */
+  readonly leaderlessSince?: MonotonicTime | undefined;
 }
 
 /** Whether the data plane has applied this task's latest assignment. */
@@ -70,20 +73,22 @@ export interface StopProgress {
 }
 
 /** A report without a timestamp. The executor adds the timestamp. */
-export type NewReport = Omit<TaskReport, "timestamp">;
+export type NewReport = Omit<LocalReport, "timestamp">;
 
 /** The next action for a task. */
 export type Step =
   | { readonly do: "report"; readonly report: NewReport }
   | { readonly do: "note"; readonly stop: StopProgress }
   | { readonly do: "pull" | "create" | "start" | "remove" | "forget" }
+  /** Resume a terminated task, and start its container unless an operator has already started it. */
+  | { readonly do: "restart" }
   /** Wait until the container listens on these ports, up to a timeout. */
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
   /** Check once whether these ports of HTTP routes accept connections. */
   | { readonly do: "check"; readonly ports: readonly number[] }
   | { readonly do: "signal"; readonly signal: string; readonly stop: StopProgress }
   /** Do nothing until that time, or until the task's state changes. */
-  | { readonly do: "wait"; readonly until: MonotonicTime };
+  | { readonly do: "wait"; readonly until: MonotonicTime; readonly restartRefusal?: string };
 
 /** If the data plane has been broken for this long, the node rejects its tasks, so that other nodes can run them. */
 export const dataPlaneTimeoutMs = 20_000;
@@ -112,9 +117,7 @@ export function getNextStep(context: TaskContext, now: MonotonicTime): Step {
   if (context.isUnassigned || context.item === undefined) return stepRemove(context, now);
   const { desiredState } = context.item;
   const state = getReportedState(context);
-  // A terminated task stays terminated. If a user restarts its container, the container is stopped again.
-  if (taskStates[state] > taskStates.running)
-    return isContainerRunning(context) ? stepStop(context, now, "wanted") : idle;
+  if (taskStates[state] > taskStates.running) return stepTerminated(context, context.item, now);
   if (desiredState === "shutdown" || desiredState === "remove") return stepShutdown(context, now);
   switch (state) {
     case "accepted":
@@ -158,6 +161,28 @@ function stepStandalone(context: TaskContext, { desiredState }: TaskItem, now: M
 export function buildFailureReport(context: TaskContext, error: string): NewReport {
   const state = taskStates[getReportedState(context)] < taskStates.starting ? "rejected" : "failed";
   return buildReport(context, { state, message: context.report?.message ?? "", error });
+}
+
+/** Returns the report with which a terminated task resumes. */
+export function buildRestartReport(context: TaskContext): NewReport {
+  const { exitCode: _, ...report } = buildReport(context, starting);
+  return report;
+}
+
+/**
+ * The leader replaces a terminated task, so its container is stopped if a user starts it. Without a leader, the task
+ * resumes in place. It keeps its addresses, so the rules of the other nodes stay valid.
+ */
+function stepTerminated(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
+  const { leaderlessSince, report, reportedAt, container, path } = context;
+  if (leaderlessSince === undefined || item.localRestart === undefined || report === undefined)
+    return isContainerRunning(context) ? stepStop(context, now, "wanted") : idle;
+  if (isContainerRunning(context)) return { do: "restart" };
+  if (now < leaderlessSince + leaderlessGraceMs) return { do: "wait", until: leaderlessSince + leaderlessGraceMs };
+  const decision = container === undefined ? { reason: "the container does not exist" } : decideRestart(item, report);
+  if ("reason" in decision) return { do: "wait", until: never, restartRefusal: decision.reason };
+  if (now < reportedAt + decision.delayMs) return { do: "wait", until: reportedAt + decision.delayMs };
+  return path.ready ? { do: "restart" } : idle;
 }
 
 function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
@@ -376,6 +401,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
     taskId: assertPresent(item, "the assignment of a reported task").id,
     ...update,
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
+    ...(report?.restartedAt !== undefined && { restartedAt: report.restartedAt }),
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
     // After a failed start, the container stays in the "created" state and has an exit code. For example, the code is

@@ -8,6 +8,7 @@ import { logs } from "./logs/feature.ts";
 import { monitoring } from "./monitoring/feature.ts";
 import { moves } from "./moves/feature.ts";
 import { releases } from "./releases/feature.ts";
+import { restarts } from "./restarts/feature.ts";
 import { run } from "./run/feature.ts";
 import { standby } from "./standby/feature.ts";
 
@@ -24,6 +25,7 @@ export const features: readonly Feature[] = [
   standby,
   logs,
   run,
+  restarts,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

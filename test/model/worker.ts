@@ -8,6 +8,7 @@ import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
 import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
+import { addRestart, decideRestart, mustWaitForRestarted } from "../../worker/local-restart.ts";
 
 /**
  * A worker without an engine. It stores its assignments, and its containers change state only when a test advances
@@ -19,6 +20,8 @@ export class Worker {
   onContainerChange: (item: TaskItem, state: TaskState) => void = () => undefined;
   /** Decides whether a task passes the node's checks before its container is created. */
   accepts: (item: TaskItem) => boolean = () => true;
+  /** Whether the node is a member of the swarm, but cannot reach the leader. */
+  isCutOff: () => boolean = () => false;
   #stream = new AssignmentStream();
   #reader = new AssignmentReader();
   #items: Assignments = new Map();
@@ -29,6 +32,7 @@ export class Worker {
   /** The assignment from which each container was created. */
   readonly #origins = new Map<TaskId, TaskItem>();
   readonly #exited = new Set<TaskId>();
+  readonly #restarts = new Map<TaskId, readonly number[]>();
   #outbox: TaskReport[] = [];
 
   constructor(id: NodeId) {
@@ -38,9 +42,10 @@ export class Worker {
   /**
    * Opens a new session. The leader sends all assignments that the worker lacks, and the worker reports all its tasks.
    * Successive calls cycle through three cases: a broken connection, a worker restart, and a late message from the
-   * previous leader.
+   * previous leader. Every other search for the leader lasts long enough for the worker to restart its containers.
    */
   reconnect(): void {
+    if (this.#returns % 2 === 0) this.#restartContainers();
     const mode = this.#returns++ % 3;
     if (mode === 1) this.#items = fromDisk(this.#items);
     const held = mode === 2 ? this.#earlier : this.#items;
@@ -81,6 +86,7 @@ export class Worker {
 
   /** Advances most containers by one step. Some of the steps fail. */
   move(random: Random): void {
+    if (this.isCutOff()) this.#restartContainers();
     for (const { id, desiredState } of this.#assignedTasks()) {
       if (random.chance(0.7)) this.#step(id, desiredState, random.chance(0.08) ? random : undefined);
     }
@@ -126,9 +132,29 @@ export class Worker {
     return [...this.#items.values()].filter((item) => item.kind === "task");
   }
 
+  #restartContainers(): void {
+    for (const item of this.#assignedTasks()) {
+      const [state, restartedAt = []] = [this.#containers.get(item.id), this.#restarts.get(item.id)];
+      if (state === undefined || !this.#exited.has(item.id)) continue;
+      const report = { taskId: item.id, state, timestamp: 0, message: "", restartedAt };
+      if ("reason" in decideRestart(item, report) || !this.accepts(item)) continue;
+      this.#restarts.set(item.id, addRestart(item, report, 0));
+      this.#exited.delete(item.id);
+      this.#outbox = this.#outbox.filter(({ taskId }) => taskId !== item.id);
+      this.#report(item.id, "running");
+    }
+  }
+
+  #waitsForRestarted(item: TaskItem): boolean {
+    return this.#assignedTasks().some(
+      (other) => this.#restarts.has(other.id) && !this.#exited.has(other.id) && mustWaitForRestarted(item, other),
+    );
+  }
+
   #step(id: TaskId, desired: DesiredState, faultSource: Random | undefined): boolean {
     const next = getNextState(this.#containers.get(id) ?? "assigned", desired, faultSource);
     const item = this.#origins.get(id);
+    if (next === "starting" && item !== undefined && this.#waitsForRestarted(item)) return false;
     const isRejected = next === "ready" && item !== undefined && !this.accepts(item);
     if (next !== undefined) this.#report(id, isRejected ? "rejected" : next);
     return next !== undefined;

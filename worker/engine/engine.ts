@@ -17,6 +17,8 @@ export interface Engine {
   readonly volumeStore: VolumeStore;
   /** Resolves if the engine responds within a few seconds. */
   ping(): Promise<void>;
+  /** Resolves when the runtime behind the engine responds. Waits for as long as the engine responds to pings. */
+  pingRuntime?(signal: AbortSignal): Promise<void>;
   info(): Promise<EngineInfo>;
   /** Returns the ID of the local image with this name, or undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;

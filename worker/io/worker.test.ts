@@ -386,8 +386,8 @@ test("omits a terminated task from the data plane", async () => {
   await first.stop();
   await harness.start();
   const applied = (): readonly string[] => engine.calls.filter((call) => call.startsWith("apply"));
-  await until("the data plane update", () => applied().length === 3);
-  expect(applied()).toEqual(["apply t1=running", "apply t2=running", "apply t2=running"]);
+  await until("the data plane update", () => applied().length === 4);
+  expect(applied()).toEqual(["apply t1=running", "apply ", "apply t2=running", "apply t2=running"]);
 });
 
 test("cleans up unused networks and secrets even if a terminated task's network is gone", async () => {

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
@@ -7,11 +8,13 @@ import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { isTerminal } from "../../model/task/task.ts";
+import { getActiveAssignments, isReportedDown } from "../active-assignments.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { DataPlane } from "../data-plane.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -20,6 +23,7 @@ import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
 import type { OpenPortLister } from "./executor/listening.ts";
 import { removeContainers } from "./executor/remove-containers.ts";
+import { RuntimeMonitor } from "./executor/runtime-monitor.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories } from "./executor/task-files.ts";
 import type { TaskRecord } from "./executor/task-record.ts";
 import { ContainerWatcher } from "./executor/watcher.ts";
@@ -155,6 +159,7 @@ class WorkerImpl implements Worker {
   readonly #actions: ContainerActions;
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
+  readonly #runtimeMonitor: RuntimeMonitor;
   readonly #watcher: ContainerWatcher;
   readonly #endpointMonitor: EndpointMonitor;
   readonly #connectedContainerWatcher: ConnectedContainerWatcher;
@@ -223,13 +228,18 @@ class WorkerImpl implements Worker {
       limit: () => this.#getImageDiskLimit(),
       neededImages: () => new Set([...this.#listTaskItems()].map((task) => this.#actions.images.getEngineName(task))),
     });
+    this.#runtimeMonitor = new RuntimeMonitor({
+      ...sharedOptions,
+      onChange: (runtimeHang) => this.#session.updateDescription({ runtimeHang }),
+    });
     this.#executor = new Executor({
       ...sharedOptions,
+      runtime: this.#runtimeMonitor,
       actions: this.#actions,
       dataPlaneSync: this.#dataPlaneSync,
       processes: options.processes ?? "/proc",
       openPorts: options.openPorts,
-      onReport: (report) => this.#onReport(report),
+      onReport: (report, previous) => this.#onReport(report, previous),
       beforeRemove: (record) =>
         Promise.all(this.#features.map(async (feature) => await feature.beforeRemove?.(record))),
       onForget: () => this.#save(),
@@ -277,6 +287,9 @@ class WorkerImpl implements Worker {
         this.#hasPendingSecretsOrConfigs = hasPendingSecretsOrConfigs;
         this.#onAssignments(assignments, complete);
       },
+      onSearching: (isSearching) => this.#executor.setLeaderless(isSearching),
+      // The node was removed from the swarm, so its tasks have been replaced for good.
+      onAccessDenied: () => this.#executor.setLeaderless(false),
       onManagers: () => this.#save(),
       onCertificateRejected: () => options.onCertificateRejected?.(),
       logs: this.#logs,
@@ -293,6 +306,7 @@ class WorkerImpl implements Worker {
     dataplane.onEncryption?.((encryption) => this.#session.updateDescription({ encryption }));
     dataplane.onPathMtu?.((pathMtu) => this.#session.updateDescription({ pathMtu }));
     dataplane.onMeshReach?.((meshReach) => this.#session.updateDescription({ meshReach }));
+    dataplane.onPeerHealth?.((health) => this.#session.updateDescription(health));
     dataplane.onConnectivityChange?.((reason) => {
       if (reason === undefined) this.#health.markAvailable("network");
       else this.#health.markUnavailable("network", reason);
@@ -479,9 +493,7 @@ class WorkerImpl implements Worker {
     // retries on its own.
     if (changed.length === 0 && dropped.length === 0) return [];
     this.#assignments = after;
-    this.#version += 1;
-    // Omit terminated tasks, because their addresses may have been reassigned to running tasks.
-    this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
+    this.#updateDataPlane();
     for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
     for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
     if (changed.some((item) => item.kind === "port" || this.#isRunningTaskWithRoute(item)))
@@ -530,6 +542,10 @@ class WorkerImpl implements Worker {
   #onTaskChanged(item: TaskItem): void {
     const record = this.#executor.record(item.id);
     record.version = this.#version;
+    // After a power failure, outdated terms could restart the task on data that has been moved since.
+    const terms = record.context.item?.localRestart;
+    if (terms !== undefined && hasNodeVolumes(item.spec) && !isDeepStrictEqual(terms, item.localRestart))
+      void this.#logSaveFailure(this.#store.save());
     record.update({ item, isUnassigned: false });
     this.#connectedContainerWatcher.watch(record);
     this.#executor.advance(record);
@@ -586,12 +602,16 @@ class WorkerImpl implements Worker {
       inspect: (record) => this.#executor.inspectAndAdvance(record),
       onSynced: () => {
         const isFirstSync = !this.#executor.isOpen;
+        const wasPresumedDown =
+          isFirstSync && [...this.#activeAssignments().values()].some((item) => item.kind === "task" && item.isDown);
         this.#executor.open();
         if (isFirstSync) for (const report of this.#reports()) this.#session.report(report);
+        if (wasPresumedDown) this.#updateDataPlane();
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
         for (const feature of this.#features) feature.onSynced?.();
       },
+      onPing: () => this.#runtimeMonitor.tick(),
       onLost: (reason) => this.#health.markUnavailable("engine", reason),
     };
   }
@@ -623,16 +643,20 @@ class WorkerImpl implements Worker {
     return self?.kind === "self" && self.imageLimit !== undefined ? self.imageLimit : defaultImageDiskLimit;
   }
 
-  /**
-   * Returns the assignments without the tasks that have terminated on this node. Such tasks stay assigned for a while,
-   * but need no resources.
-   */
   #activeAssignments(): Assignments {
-    const hasEnded = (id: TaskId): boolean => {
-      const report = this.#executor.records.get(id)?.context.report;
-      return report !== undefined && isTerminal({ status: report });
-    };
-    return new Map([...this.#assignments].filter(([, item]) => item.kind !== "task" || !hasEnded(item.id)));
+    // After a reboot, the saved reports show running tasks until the engine is up. Their processes no longer exist.
+    const hasNoProcess = ({ pid = 0 }: TaskReport): boolean =>
+      !this.#executor.isOpen && pid > 0 && !existsSync(`${this.#options.processes ?? "/proc"}/${pid}`);
+    return getActiveAssignments(
+      this.#assignments,
+      this.#reports(),
+      (report) => isReportedDown(report) || hasNoProcess(report),
+    );
+  }
+
+  #updateDataPlane(): void {
+    this.#version += 1;
+    this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
   }
 
   *#listTaskItems(): Iterable<TaskItem> {
@@ -643,7 +667,9 @@ class WorkerImpl implements Worker {
     return [...this.#executor.records.values()].flatMap(({ context }) => context.report ?? []);
   }
 
-  #onReport(report: TaskReport): void {
+  #onReport(report: TaskReport, previous: TaskReport | undefined): void {
+    const isWanted = this.#executor.records.get(report.taskId)?.context.item?.desiredState === "running";
+    if (isWanted && isReportedDown(report) !== isReportedDown(previous)) this.#updateDataPlane();
     this.#session.report(report, { starting: this.#executor.starting });
     if (report.state === "running" && this.#isRunningTaskWithRoute(this.#assignments.get(`task/${report.taskId}`)))
       this.#runInBackground(this.#openPorts());
@@ -657,7 +683,11 @@ class WorkerImpl implements Worker {
   }
 
   async #describe(): Promise<NodeDescription> {
-    let description: NodeDescription = { ...(await this.#options.describe()), ...this.#diskMonitor.descriptionFields };
+    let description: NodeDescription = {
+      ...(await this.#options.describe()),
+      ...this.#diskMonitor.descriptionFields,
+      ...this.#runtimeMonitor.descriptionFields,
+    };
     for (const feature of this.#features) description = feature.describe?.(description) ?? description;
     return description;
   }

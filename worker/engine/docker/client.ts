@@ -67,6 +67,11 @@ export class DockerEngine implements Engine {
     await this.#http.ping();
   }
 
+  /** The engine queries containerd and runc for their versions on each request, without a timeout. */
+  async pingRuntime(signal: AbortSignal): Promise<void> {
+    await this.#http.call({ path: "/version", signal, keepWaiting: signal });
+  }
+
   /**
    * The result is cached because the engine starts three processes for each /info request. The cache is cleared when
    * the engine restarts, reloads its configuration, or enables or disables a plugin.

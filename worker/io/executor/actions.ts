@@ -1,6 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
-import { SkeinError } from "../../../base/error.ts";
+import { precondition, SkeinError } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { specImageLabel } from "../../../model/image/engine-name.ts";
 import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
@@ -139,6 +139,22 @@ export class ContainerActions {
   async preparePlan(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan> {
     await this.prepare(task, signal, () => undefined);
     return await this.#plan(task, (await this.#options.engine.info()).remappedRoot);
+  }
+
+  /** Throws if the state of this node forbids starting the task's exited container without a leader. */
+  async requireRestartable(task: TaskItem, { mounts = [] }: ContainerStatus): Promise<void> {
+    const { engine, nodeId, assignments, isRestoringVolume } = this.#options;
+    if (this.taskFiles.hasLostSecrets(task))
+      throw precondition("its secrets were lost in the reboot, because they are never stored on disk");
+    // The saved assignments can be older than the volumes and containers, for example if the disk was full.
+    const volumes = mounts.flatMap(({ volume }) => volume ?? []);
+    for (const name of volumes) {
+      if (isRestoringVolume(name)) throw precondition(`volume ${name} is being restored`);
+      if ((await engine.volumeStore.find(name))?.mark?.isSuperseded === true)
+        throw precondition(`volume ${name} is an old copy`);
+    }
+    await this.volumes.checkUnassignedUsers(volumes, nodeId, assignments());
+    await this.volumes.requireDisks(task);
   }
 
   /** Host-mode ports are NAT rules, which would silently take the connections of a process on the same port. */

@@ -1,17 +1,20 @@
 import { backoffDelay, withJitter } from "../../../base/backoff.ts";
-import { type Clock, never, type Random } from "../../../base/clock.ts";
+import { type Clock, type MonotonicTime, never, type Random } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, precondition, SkeinError } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
 import { listNewHostPorts } from "../../host-ports.ts";
+import { addRestart, isSameReplica, mustWaitForRestarted } from "../../local-restart.ts";
 import { withClosingTime } from "../../route-readiness.ts";
 import {
   buildFailureReport,
+  buildRestartReport,
   dataPlaneTimeoutMs,
   getNextStep,
   getStopProgressAfterFailedSignal,
@@ -25,6 +28,7 @@ import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
 import { findClosedPorts, type OpenPortLister, waitUntilListening } from "./listening.ts";
+import { type RuntimeMonitor, StartTimeoutError } from "./runtime-monitor.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
@@ -32,6 +36,7 @@ export interface ExecutorOptions {
   readonly engine: Engine;
   readonly actions: ContainerActions;
   readonly dataPlaneSync: DataPlaneSync;
+  readonly runtime: RuntimeMonitor;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -39,7 +44,7 @@ export interface ExecutorOptions {
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
   readonly openPorts: OpenPortLister | undefined;
-  onReport(report: TaskReport): void;
+  onReport(report: TaskReport, previous: TaskReport | undefined): void;
   beforeRemove(record: TaskRecord): Promise<unknown>;
   /** Called when the task has been completely removed from this node. */
   onForget(id: TaskId): void;
@@ -72,6 +77,7 @@ export class Executor {
    * could create a duplicate of a container that it has not discovered yet.
    */
   #open = false;
+  #leaderlessSince: MonotonicTime | undefined;
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -104,6 +110,12 @@ export class Executor {
     for (const record of this.#records.values()) this.advance(record);
   }
 
+  /** While the node has no leader, the executor restarts terminated tasks itself. */
+  setLeaderless(isLeaderless: boolean): void {
+    this.#leaderlessSince = isLeaderless ? this.#options.clock.monotonic() : undefined;
+    if (isLeaderless) for (const record of this.#records.values()) this.advance(record);
+  }
+
   /** Processes the tasks whose assignments changed after the given version. Called after the data plane has changed. */
   advanceTasksChangedAfter(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
@@ -128,6 +140,7 @@ export class Executor {
       else record.update({ stop: next.stop });
       next = this.#getNextStep(record);
     }
+    if ("restartRefusal" in next) this.#logRestartRefusal(record, next.restartRefusal);
     if (next.do === "forget") this.#forget(record);
     else if (next.do === "wait") this.#sleep(record, next.until);
     else if (clock.monotonic() < record.retryAt) this.#sleep(record, record.retryAt);
@@ -136,8 +149,9 @@ export class Executor {
 
   report(newReport: NewReport): void {
     const report = { ...newReport, timestamp: this.#options.clock.now() };
+    const previous = this.#records.get(report.taskId)?.context.report;
     this.recordReport(report);
-    this.#options.onReport(report);
+    this.#options.onReport(report, previous);
   }
 
   /** Stores the task's latest status report. The report is either new, or was loaded from disk after a restart. */
@@ -171,7 +185,8 @@ export class Executor {
   }
 
   #buildContext(record: TaskRecord): TaskContext {
-    return { ...record.context, path: this.#options.dataPlaneSync.getStatus(record.version) };
+    const path = this.#options.dataPlaneSync.getStatus(record.version);
+    return { ...record.context, path, leaderlessSince: this.#leaderlessSince };
   }
 
   #forget(record: TaskRecord): void {
@@ -202,7 +217,7 @@ export class Executor {
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
     // Wait outside the semaphore, so that other containers can stop in the meantime.
     if (action.do === "remove") await this.#options.beforeRemove(record);
-    const isStart = action.do === "create" || action.do === "start";
+    const isStart = action.do === "create" || action.do === "start" || action.do === "restart";
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // The task may have changed while the action was waiting for the semaphore. In that case, skip the action and let
       // getNextStep() choose again.
@@ -270,8 +285,9 @@ export class Executor {
       case "start":
         await this.#requireHostPorts(record);
         await actions.volumes.requireDisks(record.item());
-        await record.expectEvent("start", engine.start(record.requireContainer(), signal));
-        return await record.refresh();
+        return await this.#start(record, signal);
+      case "restart":
+        return await this.#restart(record, signal);
       case "signal":
         await engine.signal(record.requireContainer(), action.signal);
         record.update({ stop: action.stop });
@@ -282,6 +298,58 @@ export class Executor {
         return record.markRemoved();
       default:
     }
+  }
+
+  async #start(record: TaskRecord, signal: AbortSignal): Promise<void> {
+    const { engine, runtime } = this.#options;
+    const task = record.item();
+    const isAwaited = (other: TaskRecord): boolean =>
+      other.context.report?.restartedAt !== undefined && mustWaitForRestarted(task, other.item());
+    if (this.#hasOtherActiveTask(record, isAwaited))
+      throw new EngineError("away", "a container that was restarted without a leader is still stopping");
+    const start = (timeout: AbortSignal): Promise<void> =>
+      engine.start(record.requireContainer(), AbortSignal.any([signal, timeout]));
+    await record.expectEvent("start", runtime.watchStart(start, canAbandonStart(task)));
+    await record.refresh();
+  }
+
+  async #restart(record: TaskRecord, signal: AbortSignal): Promise<void> {
+    const { actions, clock, log } = this.#options;
+    const [task, { container, report }] = [record.item(), record.context];
+    const isStopped = container !== undefined && container.state !== "running";
+    if (isStopped) await actions.requireRestartable(task, container);
+    if (this.#getNextStep(record).do !== "restart") return; // A leader has appeared during the checks.
+    const isRival = (other: TaskRecord): boolean => isSameReplica(task, other.item());
+    if (isStopped && hasNodeVolumes(task.spec) && this.#hasOtherActiveTask(record, isRival))
+      throw precondition("another task of the same replica is using its volumes");
+    log("warn", "restarting task without a leader", {
+      task: record.id,
+      service: task.serviceName,
+      reason: isStopped ? (report?.error ?? "the container has exited") : "its container was started manually",
+    });
+    record.markRestarted();
+    this.report({
+      ...buildRestartReport(this.#buildContext(record)),
+      restartedAt: addRestart(task, report, clock.now()),
+    });
+    if (isStopped)
+      await this.#start(record, signal).catch((error: unknown) => this.#handleFailure(record, { do: "start" }, error));
+  }
+
+  /** Whether another matching task has a container that is running or being started. */
+  #hasOtherActiveTask(record: TaskRecord, matches: (other: TaskRecord) => boolean): boolean {
+    return [...this.#records.values()].some((other) => {
+      const { item, container, report } = other.context;
+      const isActive = container?.state === "running" || report?.state === "starting";
+      return other !== record && item !== undefined && isActive && matches(other);
+    });
+  }
+
+  #logRestartRefusal(record: TaskRecord, reason: string): void {
+    if (reason === record.restartRefusal) return;
+    record.restartRefusal = reason;
+    const details = { task: record.id, service: record.item().serviceName, reason };
+    this.#options.log("warn", "not restarting task without a leader", details);
   }
 
   async #requireHostPorts(record: TaskRecord): Promise<void> {
@@ -297,6 +365,10 @@ export class Executor {
     if (error instanceof VolumeInUseError) return record.update({ awaitsVolume: true });
     const now = clock.monotonic();
     const reason = getErrorMessage(error);
+    if (action.do === "restart") {
+      this.#logRestartRefusal(record, reason);
+      return record.markFailed(now, retryMs.max);
+    }
     if (this.#isRetryable(record, action, error, now)) {
       const isEngineAvailable =
         !isEngineError(error, "away") || (action.do === "signal" && (await respondsToPing(this.#options.engine)));
@@ -315,8 +387,8 @@ export class Executor {
     log("warn", `${action.do} operation failed`, { task: record.id, reason });
     const text = action.do === "start" ? `starting container failed: ${addKernelModuleHint(reason)}` : reason;
     // Inspect the container to get the exit code that the engine sets for a failed start. If the inspection also fails,
-    // the report has no exit code.
-    if (action.do === "start") await record.refresh().catch(() => undefined);
+    // the report has no exit code. A start that hangs would also block the inspection.
+    if (action.do === "start" && !(error instanceof StartTimeoutError)) await record.refresh().catch(() => undefined);
     this.report(buildFailureReport(this.#buildContext(record), text));
   }
 
@@ -350,6 +422,17 @@ export class Executor {
         container?.state === "running" && stop !== undefined && now < (stop.overdueSince ?? never),
     );
   }
+}
+
+/**
+ * The engine may still complete an abandoned start, so the task must be safe to run briefly alongside its replacement.
+ * Mounting a volume can also take minutes without being a fault.
+ */
+function canAbandonStart({ localRestart, spec }: TaskItem): boolean {
+  const hasData = spec.ContainerSpec.Mounts?.some(
+    ({ Type, Source = "", ReadOnly }) => Source !== "" && (Type !== "bind" || ReadOnly !== true),
+  );
+  return localRestart !== undefined && localRestart.blockedBy === undefined && hasData !== true;
 }
 
 function isShuttingDown(item: TaskItem | undefined): boolean {

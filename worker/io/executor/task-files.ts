@@ -81,6 +81,11 @@ export class TaskFiles {
     return path;
   }
 
+  /** Whether the task has secret files that no longer exist, as after a reboot. */
+  hasLostSecrets({ id, spec }: TaskItem): boolean {
+    return (spec.ContainerSpec.Secrets ?? []).length > 0 && !existsSync(join(this.#directories.secrets, id));
+  }
+
   /** Removes the task's files after its container has been removed. */
   async remove(id: TaskId): Promise<void> {
     const directories = Object.values(this.#directories).map((directory) => join(directory, id));

@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { MonotonicTime } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
@@ -12,7 +13,7 @@ import { label } from "../../naming.ts";
 import type { TaskContext } from "../../step.ts";
 import type { Log } from "../log.ts";
 
-type RecordContext = Omit<TaskContext, "path">;
+type RecordContext = Omit<TaskContext, "path" | "leaderlessSince">;
 
 /** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {
@@ -30,6 +31,8 @@ export class TaskRecord {
   failures = 0;
   failingSince: MonotonicTime | undefined;
   retryAt: MonotonicTime = 0;
+  /** The last logged reason why the task is not restarted without a leader. */
+  restartRefusal: string | undefined;
   readonly #inspections: CoalescedJob;
   /**
    * The engine event that the worker's last action on this container is expected to cause. The field is cleared when
@@ -88,6 +91,12 @@ export class TaskRecord {
     this.containerId = undefined;
     const { container: _, ...rest } = this.context;
     this.context = rest;
+  }
+
+  /** Discards the state of the container's previous run. */
+  markRestarted(): void {
+    this.context = omit(this.context, ["stop", "listens", "startedAt", "portCheck"]);
+    this.restartRefusal = undefined;
   }
 
   item(): TaskItem {

@@ -29,6 +29,8 @@ interface ContainerWatcherCallbacks {
   inspect(record: TaskRecord): Promise<void>;
   /** Called when all containers have been checked. */
   onSynced(): void;
+  /** Called each time the engine responds to the periodic ping. */
+  onPing?(): void;
   /**
    * Called when the engine has been unavailable for a long time. It is called repeatedly until the engine is back and
    * `onSynced` has been called.
@@ -143,6 +145,7 @@ export class ContainerWatcher {
       await waitCoalesced(pingIntervalMs, signal);
       await this.#options.engine.ping();
       this.#recordSuccess();
+      this.#options.target.onPing?.();
     }
   }
 

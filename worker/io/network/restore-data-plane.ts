@@ -1,6 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { isTerminal } from "../../../model/task/task.ts";
+import { getActiveAssignments } from "../../active-assignments.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import type { Log } from "../log.ts";
 import { StateStore } from "../state/store.ts";
@@ -23,17 +23,11 @@ export async function restoreDataPlane(
   options: RestoreDataPlaneOptions,
 ): Promise<{ readonly managers: readonly string[]; readonly stop: () => Promise<void> }> {
   const { assignments, reports, managers } = await new StateStore(options.stateDir, options.nodeId).load();
-  const terminatedTaskIds = new Set(
-    reports.filter((report) => isTerminal({ status: report })).map(({ taskId }) => taskId),
-  );
-  const activeAssignments = [...assignments].filter(
-    ([, item]) => item.kind !== "task" || !terminatedTaskIds.has(item.id),
-  );
   const abort = new AbortController();
   const sync = new DataPlaneSync({ ...options, signal: abort.signal, onChange: () => undefined });
   // Do not apply an empty state, which is normal after a reboot. Empty assignments would break the containers that the
   // engine has restarted.
-  if (assignments.size > 0) sync.set(new Map(activeAssignments), 1);
+  if (assignments.size > 0) sync.set(getActiveAssignments(assignments, reports), 1);
   return {
     managers,
     stop: async () => {

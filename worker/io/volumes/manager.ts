@@ -46,7 +46,7 @@ export class VolumeManager {
    */
   async reconcile({ plan, task, hostname, assignments }: VolumeCheckRequest): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkPinnedTaskVolumes({ plan, task, hostname });
-    await this.#checkUnassignedUsers(plan, assignments);
+    await this.checkUnassignedUsers(getNodeVolumeSources(plan.spec), plan.labels[label.nodeId], assignments);
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const requestedVolume = getRequestedVolume(mount);
@@ -169,14 +169,18 @@ export class VolumeManager {
    * Throws a retryable error while the container of an unassigned task is still stopping on one of the volumes. After
    * `swarm restore` or `--force-new-cluster`, the leader has no record of newer tasks, and cannot wait for them to exit.
    */
-  async #checkUnassignedUsers(plan: ContainerPlan, assignments: Assignments): Promise<void> {
+  async checkUnassignedUsers(
+    volumes: readonly string[],
+    nodeId: string | undefined,
+    assignments: Assignments,
+  ): Promise<void> {
     const isUnassigned = ({ state, labels }: VolumeUser): boolean =>
       state === "running" &&
       label.managed in labels &&
       label.taskId in labels &&
-      labels[label.nodeId] === plan.labels[label.nodeId] &&
+      labels[label.nodeId] === nodeId &&
       !assignments.has(`task/${labels[label.taskId]}`);
-    for (const name of getNodeVolumeSources(plan.spec)) {
+    for (const name of volumes) {
       const user = (await this.#engine.volume(name))?.users.find(isUnassigned);
       if (user !== undefined)
         throw new EngineError("away", `volume ${name} is still used by container ${user.name}, which is stopping`);

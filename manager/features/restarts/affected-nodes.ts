@@ -1,0 +1,55 @@
+import type { NodeId, ServiceId } from "../../../base/id.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
+import { labelNames } from "../../../model/labels/service.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import { listActiveSpecs } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { RowChange } from "../../assign/feature-assignments.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import { countsAttempts, findCopyBlocker, hasDisposableData, isOldCopy } from "./rule.ts";
+
+/** Returns the nodes with a task for which `getLocalRestart` may have a new result, although the task is unchanged. */
+export function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): readonly NodeId[] {
+  // Copies are rarely made or abandoned, which does not justify an index of the tasks that mount each volume.
+  if (changes.some(changesCopies)) return [...view.nodes()].map(({ id }) => id);
+  return [...new Set(changes.flatMap(listChangedServices))].flatMap((id) =>
+    view.tasksOfService(id).flatMap(({ nodeId }) => nodeId ?? []),
+  );
+}
+
+function changesCopies({ table, row, before }: RowChange): boolean {
+  switch (table) {
+    case "service":
+      return getCopiedVolumesKey(row) !== getCopiedVolumesKey(before);
+    case "volume":
+      return getCopyKey(row) !== getCopyKey(before);
+    case "standby":
+      return row?.from !== before?.from || row?.volumes.join() !== before?.volumes.join();
+    case "node":
+      return row === undefined;
+    default:
+      return false;
+  }
+}
+
+function listChangedServices({ table, row, before }: RowChange): readonly ServiceId[] {
+  if (table === "task") {
+    const task = row ?? before;
+    const isAddedOrDeleted = row === undefined || before === undefined;
+    return task !== undefined && isAddedOrDeleted && countsAttempts(task) ? [task.serviceId] : [];
+  }
+  if (table !== "service" || row === undefined || before === undefined) return [];
+  const hasSameLossPolicy = row.spec.Labels[labelNames.onLost] === before.spec.Labels[labelNames.onLost];
+  return hasSameLossPolicy && hasDisposableData(row) === hasDisposableData(before) ? [] : [row.id];
+}
+
+function getCopiedVolumesKey(service: Service | undefined): string {
+  const blocker = service && findCopyBlocker(service);
+  if (service === undefined || blocker === undefined) return "";
+  const sources = listActiveSpecs(service).flatMap(({ TaskTemplate }) => getNodeVolumeSources(TaskTemplate));
+  return [blocker, service.removedAt, ...sources].join();
+}
+
+function getCopyKey(copy: Volume | undefined): string {
+  return `${copy !== undefined && isOldCopy(copy)} ${copy?.content === "remote"}`;
+}

@@ -1,0 +1,107 @@
+import { getMaximum } from "../../../base/collections.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getNodeVolumeSources, volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
+import { isReplica } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Mount } from "../../../model/service/spec.ts";
+import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
+import { isTerminal, type Task } from "../../../model/task/task.ts";
+import { isMoveInProgress } from "../../../model/volume/move.ts";
+import { getConstraints } from "../../../scheduler/constraint.ts";
+import { getFeatureTraits } from "../../store/feature-tables.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import { expandVolumeName, getTemplateNode } from "../../volume/copies.ts";
+
+/*
+ * A node cannot distinguish failed managers from managers that continue without it. The rule therefore assumes the worse
+ * case: the task has been replaced, and an operator has switched to any other copy of its data. A new copy can be made
+ * only from this node, so the node receives the blocker before that copy exists.
+ */
+
+/** Shared by most tasks, so that their assignments can be compared by reference. */
+const unrestricted: LocalRestart = {};
+
+/**
+ * Returns undefined for a task that must never start twice, such as a job or a release command. A canary is excluded
+ * too, because a restart would hide the failure that the canary is meant to reveal.
+ */
+export function getLocalRestart(view: IndexedView, task: Task): LocalRestart | undefined {
+  if (task.desiredState !== "running" || isTerminal(task) || !isReplica(task)) return undefined;
+  const service = view.service(task.serviceId);
+  if (service === undefined || task.nodeId === undefined || task.spec.Runtime === "attachment") return undefined;
+  const blockedBy = findBlocker(view, service, task, task.nodeId);
+  if (blockedBy !== undefined) return { blockedBy };
+  return countsAttempts(task) ? { attempts: listAttempts(view, task) } : unrestricted;
+}
+
+function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: NodeId): RestartBlocker | undefined {
+  if (getServiceSettings(service.spec).onLost.kind === "fence") return "fenced";
+  const { Mounts = [] } = task.spec.ContainerSpec;
+  if (Mounts.length === 0) return undefined;
+  const node = getTemplateNode(nodeId, view.node(nodeId));
+  const localSources = new Set<string>();
+  for (const source of getNodeVolumeSources(task.spec)) {
+    const name = expandVolumeName(source, task, node) ?? source;
+    const copies = [...view.volumesNamed(name)];
+    if (copies.some((copy) => copy.nodeId === nodeId && copy.content === "remote")) continue;
+    localSources.add(source);
+    // Services that share a volume follow it when one of them is moved or recovered.
+    const sharers = source.includes(".Service.") ? [] : view.find("service", "volume", source);
+    const [blocker] = [service, ...sharers].flatMap((user) => findCopyBlocker(user) ?? []).sort();
+    if (blocker !== undefined) return blocker;
+    if ([...view.standbys()].some(({ from, volumes }) => from === nodeId && volumes.includes(name))) return "standby";
+    const hasOldCopy = copies.some((copy) => isOldCopy(copy) && view.node(copy.nodeId) !== undefined);
+    if (hasOldCopy && !hasDisposableData(service)) return "oldCopy";
+  }
+  const writesElsewhere = Mounts.some((mount) => storesData(mount) && !localSources.has(mount.Source ?? ""));
+  return writesElsewhere && !hasDisposableData(service) && canBeReplaced(service, task) ? "externalData" : undefined;
+}
+
+/** Returns the reason why the service's volumes can have a copy outside their node. */
+export function findCopyBlocker(service: Service): RestartBlocker | undefined {
+  if (isMoveInProgress(service.move) || service.holds !== undefined) return "operation";
+  const traits = getFeatureTraits(service);
+  if (traits.includes("standby")) return "standby";
+  return traits.includes("backedUp") ? "backup" : undefined;
+}
+
+/** Whether `skein volume use` could bring this copy back into use. */
+export function isOldCopy({ isStale, supersededAt, isDeleted }: Volume): boolean {
+  return (isStale === true || supersededAt !== undefined) && isDeleted !== true;
+}
+
+export function hasDisposableData({ spec }: Service): boolean {
+  return spec.Labels[volumeAffinityLabel] === "off";
+}
+
+function storesData({ Type, Source = "", ReadOnly, VolumeOptions }: Mount): boolean {
+  if (ReadOnly === true || Source === "" || VolumeOptions?.DriverConfig?.Options?.["type"] === "tmpfs") return false;
+  return Type !== "bind" || !(Source.endsWith(".sock") || Source === "/etc/localtime");
+}
+
+/** Whether the leader starts the replica on another node when the task's node is down. */
+function canBeReplaced({ spec }: Service, task: Task): boolean {
+  const isPinned = getConstraints(task.spec).some(({ key, equal }) => equal && /^node\.(id|hostname)$/i.test(key));
+  return spec.Mode.Global === undefined && getServiceSettings(spec).onLost.kind === "replace" && !isPinned;
+}
+
+/** Only restarts set `startAfter`. */
+export function countsAttempts({ spec, startAfter }: Task): boolean {
+  return startAfter !== undefined && (spec.RestartPolicy?.MaxAttempts ?? 0) > 0;
+}
+
+/** Returns the times of the restarts in the task's slot since its spec last changed. */
+function listAttempts(view: IndexedView, task: Task): readonly number[] {
+  const history = view
+    .tasksOfService(task.serviceId)
+    .filter(({ slot, nodeId }) => slot === task.slot && (slot > 0 || nodeId === task.nodeId))
+    .filter(({ meta }) => meta.createdAt <= task.meta.createdAt);
+  const getTimes = (matches: (other: Task) => boolean): number[] =>
+    history.filter(matches).map(({ meta }) => meta.createdAt);
+  const since = getMaximum([0, ...getTimes(({ specVersion }) => specVersion !== task.specVersion)]);
+  return getTimes((other) => countsAttempts(other) && other.specVersion === task.specVersion)
+    .filter((at) => at >= since)
+    .sort((left, right) => left - right);
+}

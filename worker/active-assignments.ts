@@ -1,0 +1,27 @@
+import type { Assignments } from "../model/task/assignment.ts";
+import { isTerminal } from "../model/task/task.ts";
+import type { LocalReport } from "./local-restart.ts";
+
+/** Whether a local task must get no traffic, even if the leader still lists it as a backend. */
+export function isReportedDown(report: LocalReport | undefined): boolean {
+  if (report === undefined) return false;
+  return isTerminal({ status: report }) || (report.restartedAt !== undefined && report.state !== "running");
+}
+
+/** Returns the assignments for the data plane, corrected by the state of this node's containers. */
+export function getActiveAssignments(
+  assignments: Assignments,
+  reports: readonly LocalReport[],
+  isDown: (report: LocalReport) => boolean = isReportedDown,
+): Assignments {
+  const active = new Map(assignments);
+  for (const report of reports) {
+    const key = `task/${report.taskId}`;
+    const item = assignments.get(key);
+    if (item?.kind !== "task") continue;
+    // A task that may be restarted keeps its addresses. Those of any other terminated task may have been reassigned.
+    if (item.localRestart !== undefined && isDown(report)) active.set(key, { ...item, isDown: true });
+    else if (isTerminal({ status: report })) active.delete(key);
+  }
+  return active;
+}
