@@ -310,6 +310,11 @@ export class RaftCore {
     return this.#state.log.applied;
   }
 
+  /** The index of the last entry that is on this member's disk. */
+  get savedIndex(): number {
+    return this.#state.log.savedTo;
+  }
+
   /** The index of the first entry that is still in memory. */
   get firstIndex(): number {
     return this.#state.log.firstIndex;

@@ -39,6 +39,7 @@ import type { CallOptions, MembershipChange, MembershipOptions, RaftNode, RaftSt
 import { Applier } from "./applier.ts";
 import { EntryArena } from "./entry-arena.ts";
 import { FastElection } from "./fast-election.ts";
+import { HungDiskDetector } from "./hung-disk.ts";
 import { IterationWaiters } from "./iteration-waiters.ts";
 import { ProposalQueue } from "./proposals.ts";
 import { ReadQueue } from "./reads.ts";
@@ -75,6 +76,7 @@ export class Driver implements RaftNode {
   readonly #membership: MembershipDriver;
   readonly #memberChanges = new Mutex();
   readonly #fastElection = new FastElection();
+  readonly #hungDisk = new HungDiskDetector();
   #isStopped = false;
   readonly #stopController = new AbortController();
   readonly stopping: AbortSignal = this.#stopController.signal;
@@ -128,10 +130,9 @@ export class Driver implements RaftNode {
       onInstalled: () => this.#statusListeners.emit(this.status()),
     });
     this.#membership = this.#createMembershipDriver();
-    const tick = (): void => this.#core.tick(pickElectionTimeout(settings), this.#now());
     this.#ticker = new Ticker({
       tickMs: settings.tickMs,
-      tick: () => this.#applyInput(tick),
+      tick: () => this.#applyInput(() => this.#tick()),
       getBatchSize: () => this.#core.ticksTogether,
     });
     // Apply the first batch of committed entries now, before any caller can read the state.
@@ -281,6 +282,14 @@ export class Driver implements RaftNode {
     if (!isUnknownToLeader()) return false;
     await this.readIndex();
     return isUnknownToLeader();
+  }
+
+  #tick(): void {
+    const { settings } = this;
+    this.#core.tick(pickElectionTimeout(settings), this.#now());
+    if (!this.#hungDisk.tick(this.#core, settings.electionTicks)) return;
+    settings.log("error", "stepping down because a write to the log hangs", { directory: settings.directory });
+    this.#core.stepDown();
   }
 
   #applyInput(action: () => void): void {
