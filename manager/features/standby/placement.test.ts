@@ -57,6 +57,7 @@ test("creates a new standby on a third node after a failover", () => {
   cluster.start(id);
   cluster.settle();
   cluster.end(id);
+  expect(cluster.state.tasksOfNode(asId("w1")).filter(({ isAbandoned }) => isAbandoned)).toHaveLength(1);
   cluster.plan();
   expect(cluster.active()).toMatchObject({ from: "m1", to: "w2" });
 });

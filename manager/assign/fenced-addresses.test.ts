@@ -1,0 +1,51 @@
+import { beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import type { TaskAddress } from "../../model/task/assignment.ts";
+import type { Task } from "../../model/task/task.ts";
+import { managerFeatures } from "../control/test/features.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { isAddressTaken } from "../store/reads.ts";
+import { Assigner } from "./assigner.ts";
+
+let script: ScenarioRunner;
+let assigner: Assigner;
+let task: Task;
+
+beforeEach(() => {
+  script = new ScenarioRunner();
+  assigner = new Assigner(() => script.world.state, managerFeatures);
+  script.world.onApplied = (changes) => assigner.onCommit(changes);
+  run("nodes w1 w2", "store w1", "store w2", "history 0", "network app");
+  run("create db network=app volume=data constraint=node.role==worker", "work", "holds w1 data");
+  task = assertPresent(script.world.state.tasksOfNode(asId("w1"))[0], "the task");
+  run("kill w1");
+});
+
+test("fences nothing merely because a node is down", () => {
+  run("wait 600000");
+  expect(getFenced()).toBeUndefined();
+});
+
+test.each(["report db.1a=shutdown", "noderm w1 force"])("fences and reserves the addresses until `%s`", (event) => {
+  const { networkId, address } = assertPresent(task.attachments[0], "the attachment");
+  const fenced = [{ address: task.gatewayAddress }, { networkId, address: stripPrefixLength(address) }];
+  const getState = (): unknown => [getFenced(), isAddressTaken(script.world.state, networkId, address)];
+  run("forget data w1", "work");
+  expect(getState()).toEqual([fenced, true]);
+  run("wait 90000000", "leader", "revive w1", "report db.1a=running");
+  expect(script.world.state.task(task.id)?.status.state).toBe("orphaned");
+  expect(getState()).toEqual([fenced, true]);
+  run(event);
+  expect(getState()).toEqual([undefined, false]);
+});
+
+function run(...lines: readonly string[]): void {
+  for (const line of lines) script.run(line);
+}
+
+function getFenced(): readonly TaskAddress[] | undefined {
+  const item = assigner.getAssignments(asId("m1"))?.shared[0]?.get("peer/w1")?.item;
+  return item?.kind === "peer" ? item.fenced : undefined;
+}
