@@ -115,10 +115,10 @@ describe("a running task whose node is down", () => {
     ["max=1", false],
     ["volume=data", true],
     ["skein.on-lost=keep", true],
-  ])("stays next to a ready replica only if it is not interchangeable (%s: %s)", (option, isKept) => {
+  ])("keeps only its DNS records next to a ready replica, unless it is interchangeable (%s: %s)", (option, isKept) => {
     const task = createOnWorkers(`replicas=2 ${option}`);
     run("kill w1", "work");
-    expect(balancedTasks().includes(task.id)).toBe(isKept);
+    expect(balancedTasks()).not.toContain(task.id);
     expect(resolve(`pg.${task.slot}.${task.id}`) !== undefined).toBe(isKept);
   });
 });

@@ -17,8 +17,8 @@ beforeEach(() => {
   script = new ScenarioRunner();
   assigner = new Assigner(() => script.world.state, managerFeatures);
   script.world.onApplied = (changes) => assigner.onCommit(changes);
-  run("nodes w1 w2", "store w1", "store w2", "history 0", "network app");
-  run("create db network=app volume=data constraint=node.role==worker", "work", "holds w1 data");
+  run("nodes w1 w2", "store w1", "holds w1", "store w2", "holds w2", "history 0", "network app");
+  run("create db network=app volume=data:/data constraint=node.role==worker", "work", "holds w1 data");
   task = assertPresent(script.world.state.tasksOfNode(asId("w1"))[0], "the task");
   run("kill w1");
 });

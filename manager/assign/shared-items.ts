@@ -20,7 +20,7 @@ import type {
   PortItem,
   ServiceItem,
 } from "../../model/task/assignment.ts";
-import { selectBackends } from "../../model/task/backends.ts";
+import { listUnconfirmedMembers, selectBackends } from "../../model/task/backends.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { getNetworks, portKey } from "../store/index.ts";
@@ -96,7 +96,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress);
-  const starting = toNamedTasks(tasks.filter(isAwaitingPorts));
+  const starting = toNamedTasks([...tasks.filter(isAwaitingPorts), ...listUnconfirmedMembers(service, tasks)]);
   return {
     kind: "service",
     networkId,
@@ -105,7 +105,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
     ...(stack !== undefined && { stack }),
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
-    backends: toNamedTasks(selectBackends(service, tasks)),
+    backends: toNamedTasks(selectBackends(tasks)),
     ...(starting.length > 0 && { starting }),
   };
 }
@@ -127,7 +127,7 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
 export function buildIngressItems(view: View, service: Service): readonly PortItem[] {
   const ports = getIngressPorts(service);
   if (ports.length === 0) return [];
-  const tasks = selectBackends(service, [...view.tasksOfService(service.id)]);
+  const tasks = selectBackends([...view.tasksOfService(service.id)]);
   // Computed once, because a service can have thousands of ports.
   const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
   const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);

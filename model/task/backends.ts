@@ -25,19 +25,32 @@ export function isUnconfirmed(task: Task): boolean {
 }
 
 /**
- * Selects the tasks that receive the service's traffic. A node is also down if only its skeind or its engine has
- * failed, so an unconfirmed task stays a backend for as long as no other task can do its work. If the host is dead,
- * each node's liveness probes remove that backend.
+ * Selects the tasks that receive a service's load-balanced traffic. A node is also down if only its skeind or its
+ * engine has failed, so unconfirmed tasks are better than no backend. They are left out next to a ready task, because a
+ * frozen host accepts connections without serving them.
  */
-export function selectBackends(service: Service, tasks: readonly Task[]): readonly Task[] {
+export function selectBackends(tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
+  return ready.length > 0 ? ready : listUnreplacedTasks(tasks);
+}
+
+/**
+ * Returns the unconfirmed tasks that are not backends, but keep their DNS records. Clients address such replicas
+ * individually, such as the members of a database cluster.
+ */
+export function listUnconfirmedMembers(service: Service, tasks: readonly Task[]): readonly Task[] {
+  if (!tasks.some(isBackend)) return [];
   const waitsForNode = getServiceSettings(service.spec).onLost.kind !== "replace";
-  const needed = tasks.filter(
-    (task) => isUnconfirmed(task) && (ready.length === 0 || waitsForNode || hasNodeVolumes(task.spec)),
+  return listUnreplacedTasks(tasks).filter(
+    ({ spec }) => waitsForNode || hasNodeVolumes(spec) || spec.ContainerSpec.Hostname?.includes(".Task.Slot") === true,
   );
-  if (needed.length === 0) return ready;
+}
+
+function listUnreplacedTasks(tasks: readonly Task[]): readonly Task[] {
+  const unconfirmed = tasks.filter(isUnconfirmed);
+  if (unconfirmed.length === 0) return [];
   const slots = Map.groupBy(tasks, getSlot);
-  return [...ready, ...needed.filter((task) => !slots.get(getSlot(task))?.some((other) => supersedes(other, task)))];
+  return unconfirmed.filter((task) => !slots.get(getSlot(task))?.some((other) => supersedes(other, task)));
 }
 
 /** Whether the task has a node, and mounts storage that an older task of its slot may be writing to. */

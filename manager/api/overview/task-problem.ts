@@ -8,7 +8,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
+import { isUnconfirmed } from "../../../model/task/backends.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { hasFailed, isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
@@ -93,9 +93,9 @@ function checkMissingTasks(
   if (problemTask === undefined) return undefined;
   const { task, cause } = problemTask;
   const name = service.spec.Name;
-  const mayBeServing = selectBackends(service, tasks).some(isUnconfirmed);
-  const none = mayBeServing ? "cannot be confirmed as running" : "is not running";
-  const some = mayBeServing ? "are confirmed as running" : "are running";
+  const hasUnconfirmed = tasks.some(isUnconfirmed);
+  const none = hasUnconfirmed ? "cannot be confirmed as running" : "is not running";
+  const some = hasUnconfirmed ? "are confirmed as running" : "are running";
   return {
     level: running === 0 ? "error" : "warning",
     title: running === 0 ? `${name} ${none}` : `${name}: ${running} of ${desired} tasks ${some}`,

@@ -92,6 +92,14 @@ describe("the route list", () => {
     ).not.toContain("PRIVATE");
   });
 
+  test("reports that requests still go to the only task while its node is down", async () => {
+    putCertificate(60);
+    endpoint.manager.put("task", { ...endpoint.manager.view().task(asId("shop1")), away: sample.at });
+    endpoint.caller = viewer;
+    const Problems = [expect.stringContaining("cannot be confirmed as running")];
+    expect(await getShopRoutes()).toMatchObject([{ ReadyBackends: 0, Problems }]);
+  });
+
   test("names the issuer of a certificate", async () => {
     putCertificate(60, { issued: { chain: ownCertificate, key: "", notBefore: sample.at, notAfter: ownExpiry } });
     endpoint.caller = viewer;

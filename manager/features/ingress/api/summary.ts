@@ -12,6 +12,7 @@ import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { formatHostnames } from "../../../../model/node/description.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { isUnconfirmed, selectBackends } from "../../../../model/task/backends.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { countRunning } from "../../../api/overview/task-problem.ts";
@@ -104,10 +105,17 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
           ),
           ...problems.map(({ title, cause }) => `${title}: ${cause}`),
           ...staleProblems,
+          ...describeUnconfirmedBackends(service, tasks),
         ],
       };
     });
   });
+}
+
+function describeUnconfirmedBackends({ spec }: Service, tasks: readonly Task[]): readonly string[] {
+  return selectBackends(tasks).some(isUnconfirmed)
+    ? [`${spec.Name} cannot be confirmed as running, because its node is down; requests still go to that node`]
+    : [];
 }
 
 function listOptions({ spec }: Service, { name }: HttpRoute): readonly (readonly [key: string, value: string])[] {

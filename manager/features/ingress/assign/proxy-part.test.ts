@@ -86,6 +86,11 @@ test("lists a down node in the proxy settings until it returns", () => {
   expect(listDownNodes()).toBeUndefined();
 });
 
+test("keeps a route's only backend while its node is down", () => {
+  scenario.runAll(`create web ${route("a.test")} constraint=node.hostname==w2`, "work", "kill w2");
+  expect(listBackendPorts()).toEqual([3000]);
+});
+
 test("adds the route's port to running tasks without replacing them", () => {
   scenario.runAll("create web constraint=node.hostname==w1", "work");
   const [before] = listItems("task");

@@ -64,7 +64,7 @@ function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileIte
 function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
   const allTasks = [...view.tasksOfService(id)];
-  const tasks = selectBackends(service, allTasks);
+  const tasks = selectBackends(allTasks);
   const canaries = allTasks.filter((task) => isReady(task) && task.canary !== undefined);
   // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
   // route.
