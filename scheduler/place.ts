@@ -1,6 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
 import type { NetworkRequirement } from "../model/network/requirements.ts";
+import { isAvoided } from "../model/node/condition.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, type Task } from "../model/task/task.ts";
 import { type AffinityRules, countUnmetPreferences } from "./affinity.ts";
@@ -49,7 +50,7 @@ export interface HostSelector {
 }
 
 /**
- * Selects hosts for a group's tasks. Hosts are ranked by recent failures, then by this service's task count, then by
+ * Selects hosts for a group's tasks. Hosts are ranked by recent failures and node conditions, then by this service's task count, then by
  * total task count.
  */
 export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): HostSelector {
@@ -60,7 +61,12 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const toCandidate = (host: Host): Candidate => {
     const { id } = host.node;
-    const own = { host, failures: failures.get(id) ?? 0, ofService: serviceLoad.stayingOn(id) };
+    const own = {
+      host,
+      failures: failures.get(id) ?? 0,
+      isAvoided: isAvoided(host.node),
+      ofService: serviceLoad.stayingOn(id),
+    };
     return neighbours === undefined
       ? own
       : { ...own, unmet: countUnmetPreferences(neighbours, id), byReserved: neighbours.byReserved };
@@ -83,11 +89,16 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const isUnused = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
   // Skip the search for unused hosts if the service already has a task on every host.
   const hostsByLoad = serviceLoad.nodesCount < fleet.size ? fleet.hostsByTaskCount() : [].values();
+  const avoidedNodes: NodeId[] = [];
   return new UnusedFirstSelector(
     hostsByLoad,
-    (host) => isUnused(host) && fits(host),
+    (host) => {
+      if (!isAvoided(host.node)) return isUnused(host) && fits(host);
+      avoidedNodes.push(host.node.id);
+      return false;
+    },
     () => {
-      const used = new Set([...serviceLoad.nodes(), ...failures.keys()]);
+      const used = new Set([...serviceLoad.nodes(), ...failures.keys(), ...avoidedNodes]);
       const hosts = [...used].flatMap((id) => fleet.get(id) ?? []).filter(fits);
       return new RankedSelector(createSpread([], hosts.map(toCandidate)), hasNoCapacity);
     },

@@ -1,5 +1,6 @@
 import { addToCount } from "../base/collections.ts";
 import type { NodeId } from "../base/id.ts";
+import { getConditions } from "../model/node/condition.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { Task } from "../model/task/task.ts";
 import { getRemainingCapacity } from "./capacity.ts";
@@ -12,8 +13,8 @@ import { getSpreadLabels } from "./spread.ts";
 
 /**
  * Returns the fewest moves needed to make the distribution of tasks as even as a fresh placement. Ineligible nodes (not
- * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes on which the service failed recently
- * gain no tasks.
+ * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes on which the service failed recently,
+ * and nodes with a condition, gain no tasks.
  */
 export function rebalance(input: {
   readonly group: Group;
@@ -68,10 +69,11 @@ function toNodeCapacityBin(
 ): HostBin {
   const count = requirements.ofService(host.node.id);
   const capacity = getRemainingCapacity(requirements, host);
+  const isFaulty = failures.has(host.node.id) || getConditions(host.node).length > 0;
   return {
     host,
     count,
-    cap: Math.max(0, count + (failures.has(host.node.id) ? Math.min(0, capacity) : capacity)),
+    cap: Math.max(0, count + (isFaulty ? Math.min(0, capacity) : capacity)),
     rank,
     bins: [],
   };

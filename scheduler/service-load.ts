@@ -1,6 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import { addToCount } from "../base/collections.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
+import { isStartFailure } from "../model/task/start-failure.ts";
 import { hasFailed, isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
 /** A task, and the successor that waits for it to stop. */
@@ -15,6 +16,8 @@ export class ServiceLoad {
   #nodesCount = 0;
   readonly #failedTasks = new Map<TaskId, Task>();
   #availableCount = 0;
+  #healthyCount = 0;
+  #reachableCount = 0;
 
   constructor(tasks: Iterable<Task> = []) {
     for (const task of tasks) this.add(task);
@@ -23,18 +26,26 @@ export class ServiceLoad {
   add(task: Task): void {
     this.#countTask(task, 1);
     if (hasFailed(task)) this.#failedTasks.set(task.id, task);
-    if (isAvailable(task) && task.canary === undefined) this.#availableCount += 1;
   }
 
   remove(task: Task): void {
     this.#countTask(task, -1);
     this.#failedTasks.delete(task.id);
-    if (isAvailable(task) && task.canary === undefined) this.#availableCount -= 1;
   }
 
   /** The number of running tasks that are not being stopped. */
   get available(): number {
     return this.#availableCount;
+  }
+
+  /** The number of available tasks that did not replace a failed task. A task in a crash loop is often available too. */
+  get healthy(): number {
+    return this.#healthyCount;
+  }
+
+  /** The number of live tasks that are assigned to nodes that are not down. */
+  get reachable(): number {
+    return this.#reachableCount;
   }
 
   /**
@@ -78,7 +89,12 @@ export class ServiceLoad {
   }
 
   #countTask(task: Task, by: 1 | -1): void {
+    if (isAvailable(task) && task.canary === undefined) {
+      this.#availableCount += by;
+      if (task.restart === undefined) this.#healthyCount += by;
+    }
     if (!isLive(task) || task.nodeId === undefined || task.release !== undefined) return;
+    if (isAssigned(task) && task.away === undefined) this.#reachableCount += by;
     this.#adjustCounts(task.nodeId, { live: by, staying: by, placed: isAssigned(task) ? by : 0 });
   }
 
@@ -94,15 +110,23 @@ export class ServiceLoad {
     else if (known === undefined) this.#counts.set(node, counts);
   }
 
-  /** Counts recent failures of this spec per node. Nodes below the failure threshold are omitted. */
+  /**
+   * Counts recent failures of this spec per node. A node below the failure threshold is omitted, unless it failed to
+   * start a container. All such nodes count as 1, so that tasks still spread after a fault that affected every node.
+   */
   recentFailures(specVersion: number, now: Instant): ReadonlyMap<NodeId, number> {
     if (this.#failedTasks.size === 0) return noFailures;
     const failures = new Map<NodeId, number>();
+    const failedStarts = new Set<NodeId>();
     for (const task of this.#failedTasks.values()) {
       if (now - task.status.timestamp > failureWindowMs) this.#failedTasks.delete(task.id);
-      else if (task.specVersion === specVersion && task.nodeId !== undefined) addToCount(failures, task.nodeId, 1);
+      else if (task.specVersion === specVersion && task.nodeId !== undefined) {
+        addToCount(failures, task.nodeId, 1);
+        if (isStartFailure(task)) failedStarts.add(task.nodeId);
+      }
     }
     for (const [node, count] of failures) if (count < failureThreshold) failures.delete(node);
+    for (const node of failedStarts) if (!failures.has(node)) failures.set(node, 1);
     return failures;
   }
 }

@@ -8,6 +8,8 @@ export interface Candidate {
   readonly host: Host;
   /** The number of recent failures of this service on the host, or 0 if below the threshold. */
   readonly failures: number;
+  /** Whether a node condition ranks the host below healthy hosts. */
+  readonly isAvoided: boolean;
   /** The number of affinity preferences that the host does not satisfy. */
   readonly unmet?: number;
   /** If true, hosts are compared by reserved resources before they are compared by total task count. */
@@ -57,7 +59,7 @@ class LabelSpread implements Spread {
   readonly #openBranches: Heap<Branch>;
 
   constructor(branches: readonly Branch[]) {
-    this.#openBranches = new Heap(hasFewerTasks, branches);
+    this.#openBranches = new Heap(isBetterBranch, branches);
   }
 
   best(): Candidate | undefined {
@@ -78,8 +80,15 @@ class LabelSpread implements Spread {
   }
 }
 
-function hasFewerTasks(left: Branch, right: Branch): boolean {
-  return left.tasks === right.tasks ? left.value < right.value : left.tasks < right.tasks;
+function isBetterBranch(left: Branch, right: Branch): boolean {
+  const order = getPenalty(left) - getPenalty(right) || left.tasks - right.tasks;
+  return order === 0 ? left.value < right.value : order < 0;
+}
+
+/** A zone with only faulty hosts always has the fewest tasks, and would otherwise attract every retry. */
+function getPenalty({ spread }: Branch): number {
+  const { failures = 0, isAvoided = false } = spread.best() ?? {};
+  return failures > 0 ? 2 : Number(isAvoided);
 }
 
 class HostSpread implements Spread {
@@ -100,13 +109,14 @@ class HostSpread implements Spread {
 }
 
 /**
- * Compares two hosts. The criteria, in order, are recent failures, unmet affinity preferences, the number of this
+ * Compares two hosts. The criteria, in order, are recent failures, node conditions, unmet affinity preferences, the number of this
  * service's tasks, reserved resources (if enabled), the total number of tasks, and the ID. swarmkit uses the same
- * order, but has no criteria for affinity or reserved resources.
+ * order, but has no criteria for conditions, affinity or reserved resources.
  */
 function isBetterCandidate(left: Candidate, right: Candidate): boolean {
   const order =
     left.failures - right.failures ||
+    Number(left.isAvoided) - Number(right.isAvoided) ||
     (left.unmet ?? 0) - (right.unmet ?? 0) ||
     left.ofService - right.ofService ||
     (left.byReserved === true ? getReservedFraction(left.host) - getReservedFraction(right.host) : 0) ||

@@ -33,7 +33,7 @@ function failUpdate(
   world.observe({
     kind: "reports",
     nodeId,
-    reports: [{ taskId, state: "rejected", timestamp: 0, message: "no image" }],
+    reports: [{ taskId, state: "failed", timestamp: 0, message: "exited" }],
   });
   scenario.runAll("work", "wait 60000", "work", "wait 60000");
   return { scenario, original, getService };

@@ -12,6 +12,8 @@ export interface BackOff {
   readonly isOn: boolean;
   /** The upper bound of the restart delay. */
   readonly maxDelayMs: number;
+  /** The upper bound while the service has no healthy task. */
+  readonly outageDelayMs: number;
   /**
    * A task that has run for this long is not considered to be in a crash loop. The default is the restart policy's
    * window, or a built-in value if the policy has no window.
@@ -19,11 +21,16 @@ export interface BackOff {
   readonly stableAfterMs?: number;
 }
 
+/** A service should return within 20 seconds of its dependency, and a task that fails early waits for two delays. */
+const defaultOutageDelayMs = 8_000;
+
 export function parseBackOff(labels: Labels): BackOff {
+  const maxDelayMs = parseDurationMs(labels[labelNames.maxDelay]);
   const stableAfterMs = parseDurationMs(labels[labelNames.stableAfter]);
   return {
     isOn: !["off", "false"].includes(labels[labelNames.backOff] ?? "on"),
-    maxDelayMs: parseDurationMs(labels[labelNames.maxDelay]) ?? times.restartDelayMaxMs,
+    maxDelayMs: maxDelayMs ?? times.restartDelayMaxMs,
+    outageDelayMs: maxDelayMs ?? defaultOutageDelayMs,
     ...(stableAfterMs === undefined ? {} : { stableAfterMs }),
   };
 }
@@ -48,7 +55,7 @@ export function parseNodeLossPolicy(labels: Labels): NodeLossPolicy {
   return { kind: "replace", afterMs: parseDurationMs(labels[labelNames.lostAfter]) ?? 0 };
 }
 
-/** Service label: `auto` rebalances the tasks when a node joins or returns. */
+/** Service label: `auto` rebalances the tasks when a node joins or returns. `off` also leaves all replicas on one node. */
 export const rebalanceLabel = "skein.rebalance";
 
 /**

@@ -1,5 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
+import { rebalanceLabel } from "../labels/service.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { keepsVolumes } from "../labels/volume-affinity.ts";
 import { getUpdateOperation } from "../operation/operation.ts";
@@ -23,8 +24,25 @@ export interface RebalanceStatus {
   readonly startedAt: Instant;
   readonly endedAt?: Instant;
   readonly message: string;
-  /** Set if the rebalance was triggered by the `skein.rebalance` label instead of a user. */
+  /** Set if the rebalance was started by the planner instead of a user. */
   readonly auto?: true;
+}
+
+/**
+ * Whether the planner may spread replicas that all run on one node, without being asked. A replica must have neither
+ * data that would stay behind, nor an identity that two tasks cannot share, and must be allowed to run again.
+ */
+export function isSpreadByDefault(service: Service): boolean {
+  const { spec } = getServingService(service);
+  const { ContainerSpec, RestartPolicy } = spec.TaskTemplate;
+  return (
+    spec.Labels[rebalanceLabel] === undefined &&
+    getServiceSettings(spec).onLost.kind === "replace" &&
+    RestartPolicy?.Condition !== "none" &&
+    (ContainerSpec.Mounts ?? []).every(({ Type, ReadOnly }) => Type === "tmpfs" || ReadOnly === true) &&
+    !JSON.stringify(ContainerSpec).includes(".Task.Slot") &&
+    getRebalanceBlockedReason(service) === undefined
+  );
 }
 
 /** Returns the reason the service cannot be rebalanced now, or undefined if it can. */

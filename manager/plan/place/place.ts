@@ -49,19 +49,29 @@ export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
   return true;
 }
 
-/** Tries once to place each group of pending tasks. Returns false if the budget of the planning cycle ran out. */
+/**
+ * Tries once to place each group of pending tasks. A group is deferred as soon as its service has a task on a node, so
+ * that every service gets one task before any service gets two. Returns false if the cycle's budget ran out.
+ */
 function placeRound(draft: Draft, cycle: PlanContext): boolean {
   const { queue } = cycle.clusterIndex;
   const failures = new Map<WaitingGroup, PlacementFailure>();
+  const deferredGroups: WaitingGroup[] = [];
+  let resumedCount = 0;
   let isDone = true;
   while (isDone) {
-    const group = queue.next();
+    const queued = queue.next();
+    const group = queued ?? deferredGroups[resumedCount++];
     if (group === undefined) break;
-    const placer = new GroupPlacer(draft, cycle, group);
+    const placer = new GroupPlacer(draft, cycle, group, { mayDefer: queued !== undefined });
     try {
       isDone = group.isPreassigned ? placer.confirmPreassignedTasks() : placer.placeAll();
     } catch (error) {
       cycle.errors.add("service", group.serviceId, error);
+      continue;
+    }
+    if (placer.isDeferred) {
+      deferredGroups.push(group);
       continue;
     }
     if (isDone && placer.failure !== undefined) failures.set(group, placer.failure);
@@ -158,7 +168,8 @@ class GroupPlacer {
   readonly #draft: Draft;
   readonly #cycle: PlanContext;
   readonly #group: WaitingGroup;
-  readonly #meshPool: string;
+  #meshPool: string | undefined;
+  readonly #mayDefer: boolean;
   readonly #tasksAwaitingVolumes = new Set<TaskId>();
   /** The reason why no node can run the group's remaining tasks. */
   failure: PlacementFailure | undefined;
@@ -167,16 +178,25 @@ class GroupPlacer {
    * running the filters on every host.
    */
   isSingleTaskGroup = false;
+  /** True if the group's remaining tasks must wait until the other services have had their turn. */
+  isDeferred = false;
 
-  constructor(draft: Draft, cycle: PlanContext, group: WaitingGroup) {
+  constructor(draft: Draft, cycle: PlanContext, group: WaitingGroup, { mayDefer }: { readonly mayDefer: boolean }) {
+    this.#mayDefer = mayDefer;
     this.#draft = draft;
     this.#cycle = cycle;
     this.#group = group;
-    this.#meshPool = assertPresent(draft.cluster(), "the cluster object").meshPool;
+  }
+
+  #deferIfServed(): boolean {
+    this.isDeferred =
+      this.#mayDefer && this.#cycle.clusterIndex.serviceLoad(this.#draft, this.#group.serviceId).reachable > 0;
+    return this.isDeferred;
   }
 
   /** Returns false if the budget ran out. */
   placeAll(): boolean {
+    if (this.#deferIfServed()) return true;
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     this.isSingleTaskGroup = isPlacedAlone(first);
@@ -204,6 +224,7 @@ class GroupPlacer {
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
     for (const { id } of this.#group.inOrder()) {
+      if (this.#deferIfServed()) break;
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task =
         volumeLocator === undefined ? waiting : this.#pinToVolumeNode(waiting, volumeLocator, { group, serviceLoad });
@@ -279,6 +300,7 @@ class GroupPlacer {
     const group = this.#buildGroup(first);
     for (const { id } of this.#group.inOrder()) {
       if (!this.#group.open.has(id)) continue;
+      if (this.#deferIfServed()) break;
       const task = assertPresent(this.#draft.task(id), "a waiting task");
       const host = task.nodeId === undefined ? undefined : this.#cycle.clusterIndex.fleet.get(task.nodeId);
       if (host !== undefined) {
@@ -348,11 +370,25 @@ class GroupPlacer {
     };
   }
 
+  /** Whether the host already has all of the service's other replicas. */
+  #isColocated(task: Task, { node }: Host): boolean {
+    const { fleet } = this.#cycle.clusterIndex;
+    const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, task.serviceId);
+    if (task.nodeId !== undefined || task.jobIteration !== undefined || serviceLoad.stayingOn(node.id) === 0)
+      return false;
+    // In a start-first move, the replaced task is still on its node.
+    const source = task.replaces === undefined ? undefined : this.#draft.task(task.replaces)?.nodeId;
+    for (const id of serviceLoad.nodes())
+      if (id !== node.id && id !== source && fleet.get(id)?.node.status.state !== "down") return false;
+    return true;
+  }
+
   #assign(task: Task, host: Host, message: string): Task {
     const { id, slice } = host.node;
     const [supersededCopy] = findSupersededCopies(this.#draft, task, id);
     if (supersededCopy !== undefined)
       return withExplanation(task, { text: explainSupersededCopy(this.#draft, task, supersededCopy), filters: [] });
+    this.#meshPool ??= assertPresent(this.#draft.cluster(), "the cluster object").meshPool;
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
     if (gatewayAddress === undefined) return withExplanation(task, noAddressExplanation);
     const ports = assignHostPorts(this.#draft, task.ports, host);
@@ -363,6 +399,7 @@ class GroupPlacer {
       gatewayAddress,
       ports,
       status,
+      ...(this.#isColocated(task, host) && { colocated: true }),
       ...getVolumeStoreBinding(this.#draft, task, id),
     };
     const generic = claimResources(task, host, this.#cycle.clusterIndex.predecessorOf(task));

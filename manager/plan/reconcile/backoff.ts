@@ -1,9 +1,11 @@
 import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { times } from "../../../base/limit.ts";
 import { type BackOff, parseBackOff } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isStartFailure } from "../../../model/task/start-failure.ts";
 import type { Task, TaskRestart } from "../../../model/task/task.ts";
 
 export interface NextRestart {
@@ -19,8 +21,15 @@ export interface NextRestart {
  *
  * There is no backoff if the policy limits the number of attempts within a time window. With longer delays, the
  * attempts would be so far apart that their number would never reach that limit.
+ *
+ * A lower limit applies while the service is down, because a dependency may return at any moment. It does not apply to
+ * a spec that has never started a container, such as one with a misspelled image. `siblings` are the slot's tasks.
  */
-export function getNextRestart(ended: Task, service: Service | undefined): NextRestart {
+export function getNextRestart(
+  ended: Task,
+  service: Service | undefined,
+  { siblings = [], isDown = false }: { readonly siblings?: readonly Task[]; readonly isDown?: boolean } = {},
+): NextRestart {
   const delayMs = getRestartDelayMs(ended);
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };
@@ -28,23 +37,37 @@ export function getNextRestart(ended: Task, service: Service | undefined): NextR
   const resetsAttempts =
     wasStable(ended, backOff, ended.status.timestamp) || ended.specVersion !== service?.specVersion;
   const attempt = (resetsAttempts ? 0 : (ended.restart?.attempt ?? 0)) + 1;
-  const restart = { attempt, error: (error ?? message).slice(0, maxErrorLength) };
+  const hasRun = [ended, ...siblings].some((task) => task.specVersion === ended.specVersion && provesStart(task));
+  const failedOn = resetsAttempts ? undefined : ended.restart?.failedOn;
+  const restart = {
+    attempt,
+    error: (error ?? message).slice(0, maxErrorLength),
+    ...(isStartFailure(ended) && { ...(failedOn && { failedOn }), ...(hasRun && { hasRun }) }),
+  };
+  const maxDelayMs = isDown && hasRun ? backOff.outageDelayMs : backOff.maxDelayMs;
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
   const hasAttemptWindow = MaxAttempts > 0 && Window > 0;
-  return { delayMs: backOff.isOn && !hasAttemptWindow ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
+  return { delayMs: backOff.isOn && !hasAttemptWindow ? applyBackoff(delayMs, attempt, maxDelayMs) : delayMs, restart };
 }
 
 /** A task that leaves its node has not failed. Its replacement keeps the failure count, unless the task ran stably. */
 export function getRestartAfterMove(moved: Task, service: Service, now: Instant): NextRestart {
   const { restart } = moved;
   const keepsCount = restart !== undefined && !wasStable(moved, getServiceSettings(service.spec).backOff, now);
-  return { delayMs: 0, ...(keepsCount && { restart }) };
+  return { delayMs: 0, ...(keepsCount && { restart: omit(restart, ["failedOn"]) }) };
+}
+
+function provesStart(task: Task): boolean {
+  const { status, restart } = task;
+  return (
+    status.runningAt !== undefined || restart?.hasRun === true || (status.state === "failed" && !isStartFailure(task))
+  );
 }
 
 const maxErrorLength = 256;
 
 /** Returns the delay after repeated failures. It is never shorter than the policy's own delay. */
-function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
+function applyBackoff(delayMs: number, attempt: number, maxDelayMs: number): number {
   return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, maxDoublings)));
 }
 

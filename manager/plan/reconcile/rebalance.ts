@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { getMinimum } from "../../../base/collections.ts";
+import { getMaximum, getMinimum } from "../../../base/collections.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -8,17 +8,28 @@ import { needsImageStore } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
-import { getRebalanceBlockedReason, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
+import {
+  getRebalanceBlockedReason,
+  isSpreadByDefault,
+  type Move,
+  type RebalanceStatus,
+} from "../../../model/service/rebalance.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
 import { buildRequirements, type Group, getActiveFilters } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
+import type { Draft } from "../../store/draft.ts";
 import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isNodeRetained } from "./down-node.ts";
 import { getTaskSpec } from "./outdated.ts";
+
+/** A node that has just returned may fail again, so it must be unchanged for this long before replicas move to it unasked. */
+const settleMs = 30_000;
+/** The delay after a failed attempt to spread the replicas. The cause, such as a missing bind path, is often permanent. */
+const spreadRetryMs = 15 * 60_000;
 
 interface RebalanceContext {
   readonly view: View;
@@ -31,21 +42,30 @@ interface RebalanceContext {
  * parallelism. The service stores only the fact that a rebalance is running. The remaining moves are recomputed every
  * time, so a rebalance survives a leader change.
  */
-export function reconcileRebalance(service: ConfiguredService, context: RebalanceContext): ReconcileResult {
+export function reconcileRebalance(
+  service: ConfiguredService,
+  context: RebalanceContext & { readonly view: Draft },
+): ReconcileResult {
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
-  if (!getServiceSettings(spec).isAutoRebalanced || getRebalanceBlockedReason(service) !== undefined) return noActions;
-  if (!isUnbalanced(service, context)) return noActions;
-  const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
+  const { isAutoRebalanced } = getServiceSettings(spec);
+  const isAllowed = isAutoRebalanced
+    ? getRebalanceBlockedReason(service) === undefined
+    : isOnOneNode(service, context) && isSpreadByDefault(service);
+  if (!isAllowed || !isUnbalanced(service, context)) return noActions;
+  const cooldownMs = !isAutoRebalanced && status?.state === "stopped" ? spreadRetryMs : times.rebalanceCooldownMs;
+  const cooldownUntil = (status?.endedAt ?? 0) + cooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
   const tasks = [...context.view.tasksOfService(service.id)].filter((task) => isLive(task) && isReplica(task));
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
+  const moves = computeMoves(service, tasks, context);
   // The service is unbalanced, but tasks of other services prevent any move. Check again later, because the removal of
   // those tasks does not trigger a rebalance.
-  if (computeMoves(service, tasks, context).length === 0)
-    return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
+  if (moves.length === 0) return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
+  const startAt = isAutoRebalanced ? 0 : getLastChange(moves, context.view, context.now) + settleMs;
+  if (startAt > context.now) return { actions: [], wakeAt: startAt };
   const runningStatus: RebalanceStatus = {
     state: "running",
     startedAt: context.now,
@@ -53,6 +73,18 @@ export function reconcileRebalance(service: ConfiguredService, context: Rebalanc
     auto: true,
   };
   return { actions: [{ kind: "rebalance", status: runningStatus }], wakeAt: never };
+}
+
+/** Whether the scheduler has put all replicas on one node. Tasks on down nodes are ignored. */
+function isOnOneNode({ id }: ConfiguredService, { view, clusterIndex }: RebalanceContext): boolean {
+  if (!clusterIndex.colocatedServices.has(id)) return false;
+  const nodes = [...clusterIndex.serviceLoad(view, id).nodes()];
+  return nodes.filter((node) => clusterIndex.fleet.get(node)?.node.status.state !== "down").length === 1;
+}
+
+/** Returns the time of the last change to a destination node. A row gets its `updatedAt` only when it is committed. */
+function getLastChange(moves: readonly Move[], draft: Draft, now: Instant): Instant {
+  return getMaximum(moves.map(({ to }) => (draft.touched("node", to) ? now : (draft.node(to)?.meta.updatedAt ?? now))));
 }
 
 /** Returns the moves that a rebalance of the service would make now. */

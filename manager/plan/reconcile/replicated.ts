@@ -61,20 +61,26 @@ export function reconcileReplicated(
       .filter((slot) => findSlotHold(service, slot) === undefined)
       .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
+  // The update continues in the next pass, when the retry of its failed task is in the cluster state.
+  const isRetryingUpdate = actions.some(
+    (action) => action.kind === "start" && action.byUpdate === true && action.restart?.failedOn !== undefined,
+  );
   return mergeResults([
     // Start the waiting tasks before the update step runs, because the update may stop one of these tasks in the same
     // cycle.
     promote(steadySlots, tasks, input, "running"),
-    updateSlots({
-      service,
-      slots: kept,
-      steady: updatableSlots,
-      leaving: movingSlots,
-      vacant: vacantSlots.length,
-      view,
-      now,
-      disruptionBudget,
-    }),
+    isRetryingUpdate
+      ? noActions
+      : updateSlots({
+          service,
+          slots: kept,
+          steady: updatableSlots,
+          leaving: movingSlots,
+          vacant: vacantSlots.length,
+          view,
+          now,
+          disruptionBudget,
+        }),
     { actions, wakeAt: getMinimum(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }

@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { getMaximum } from "../../../base/collections.ts";
+import { getMaximum, omit } from "../../../base/collections.ts";
 import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
@@ -23,6 +23,7 @@ import {
   type ReplacementReason,
   type TaskEvaluation,
 } from "./loss.ts";
+import { getStartRetry } from "./start-retry.ts";
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./stopping.ts";
 
 /**
@@ -51,6 +52,8 @@ export function repairSlot(
   ];
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
+  const retry = newest && retryOnOtherNode(slot, newest, context);
+  if (retry !== undefined) return { actions: [retry, ...actions], wakeAt };
   const hasLiveTask = lost.length < slot.wanted.length;
   // If a node returns and its global task no longer exists, do not restart the task here. `reconcileGlobal` treats the
   // slot as vacant and creates a new task.
@@ -64,6 +67,34 @@ export function repairSlot(
   }
   const start = buildReplacement(slot, newest.task, newest.loss ?? "ended", context);
   return { actions: [markAsUpdateStep(start, newest.task, service), ...actions], wakeAt };
+}
+
+/**
+ * Builds the next attempt of a task that failed to start, if another node can run it. The new task takes over the failed
+ * task's role in an update.
+ */
+function retryOnOtherNode(slot: Slot, evaluation: TaskEvaluation, context: ReconcileContext): StartAction | undefined {
+  const { service, now } = context;
+  const { task, loss } = evaluation;
+  if (loss !== "ended" || slot.nodeId !== undefined || getRetryTime(evaluation) > now) return undefined;
+  const isUpdateStep = task.byUpdate === true && isUpdating(service);
+  const liveTasks = slot.wanted.filter((other) => isLive(other) && other.away === undefined);
+  const isAllowed =
+    liveTasks.length === 0
+      ? shouldRestart(task, slot.tasks)
+      : isUpdateStep && liveTasks.every(({ specVersion }) => specVersion !== task.specVersion);
+  const restart = isAllowed ? getStartRetry(task, slot.tasks, context) : undefined;
+  if (restart === undefined) return undefined;
+  const start: StartAction = {
+    ...buildReplacement(slot, task, loss, context),
+    restart,
+    ...(isUpdateStep && { byUpdate: true }),
+  };
+  // The old task is still there, so this is not a restart.
+  if (liveTasks.length > 0)
+    return { ...omit(start, ["startAfter"]), desired: task.desiredState === "ready" ? "ready" : "running" };
+  // Limited attempts keep their delay. A brief fault of all nodes would otherwise use them up at once.
+  return (task.spec.RestartPolicy?.MaxAttempts ?? 0) > 0 ? start : { ...start, startAfter: now };
 }
 
 /**
@@ -193,11 +224,14 @@ export function buildReplacement(
   slot: Slot,
   lost: Task,
   loss: ReplacementReason,
-  { service, view, now }: ReconcileContext,
+  { service, view, clusterIndex, now }: ReconcileContext,
 ): StartAction {
+  const isDown = lost.jobIteration === undefined && clusterIndex.serviceLoad(view, service.id).healthy === 0;
   const neverStarted = lost.desiredState === "ready";
   const { delayMs, restart } =
-    loss === "ended" ? getNextRestart(lost, service) : getRestartAfterMove(lost, service, now);
+    loss === "ended"
+      ? getNextRestart(lost, service, { siblings: slot.tasks, isDown })
+      : getRestartAfterMove(lost, service, now);
   const due = now + delayMs;
   const startAfter = neverStarted ? Math.max(due, getStartAfter(lost) ?? 0) : due;
   const mayBeRunning =

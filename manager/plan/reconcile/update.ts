@@ -33,6 +33,7 @@ import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type Unre
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
+import { wasRetried } from "./start-retry.ts";
 import { isUpdateTask } from "./update-tasks.ts";
 
 export interface UpdateInput {
@@ -323,7 +324,9 @@ function findFailure(
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = slotAttempts.flatMap(({ made: created }) => {
     // A slot is treated as failed until a later task in that slot has reached the running state.
-    const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
+    const newest = created.findLast(
+      (task) => (exitedOnItsOwn(task) && !wasRetried(task, created)) || task.status.runningAt !== undefined,
+    );
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedWithinMonitorPeriod(newest, config) ? [newest] : [];
   });

@@ -11,6 +11,7 @@ import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../..
 import { groupSlotsByNumber } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
+import { getStartRetry } from "../reconcile/start-retry.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
@@ -65,6 +66,8 @@ export function advanceCanaries(
   }
   const activeCanaries = tasks.canaries.filter(isDesiredAlive);
   const exitedCanaries = activeCanaries.filter((task) => exitedOnItsOwn(task) && task.away === undefined);
+  const retries = exitedCanaries.flatMap((task) => retryOnOtherNode(task, context));
+  if (retries.length > 0) return { actions: retries, wakeAt: never };
   if (exitedCanaries.length > 0) return handleExits(exitedCanaries, canary, service);
   for (const task of activeCanaries) {
     const closed = getClosedPorts(service, task);
@@ -75,6 +78,17 @@ export function advanceCanaries(
   const actions = fillSlots(activeCanaries, selectSlots(tasks.replicas, activeCanaries, count), canary, context);
   if (actions.length > 0) return { actions, wakeAt: never };
   return reportProgress(activeCanaries, count, canary, service);
+}
+
+/** A failed start counts against the new version only if no other node is left to try. */
+function retryOnOtherNode(task: Task, context: ReconcileContext): readonly Action[] {
+  const { slot, canary } = task;
+  const restart = getStartRetry(task, [], context);
+  if (restart === undefined || canary === undefined) return [];
+  return [
+    ...setDesiredStates([task], "shutdown"),
+    { kind: "start", slot, desired: "running", byUpdate: true, canary, restart },
+  ];
 }
 
 function handleExits(exitedCanaries: readonly Task[], { maxRestarts }: Canary, service: HeldService): ReconcileResult {
