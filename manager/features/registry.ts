@@ -7,6 +7,7 @@ import { ingress } from "./ingress/feature.ts";
 import { logs } from "./logs/feature.ts";
 import { monitoring } from "./monitoring/feature.ts";
 import { moves } from "./moves/feature.ts";
+import { redundancy } from "./redundancy/feature.ts";
 import { releases } from "./releases/feature.ts";
 import { restarts } from "./restarts/feature.ts";
 import { run } from "./run/feature.ts";
@@ -26,6 +27,7 @@ export const features: readonly Feature[] = [
   logs,
   run,
   restarts,
+  redundancy,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {
