@@ -205,8 +205,8 @@ export interface ServiceItem {
   /** Ready tasks only, sorted by address. */
   readonly backends: readonly NamedTask[];
   /**
-   * Tasks that have started but have not opened their ports yet. They get DNS records but no load-balanced traffic.
-   * Older versions ignore this field.
+   * Tasks that have started but have not opened their ports yet, and unreplaced stateful replicas on down nodes. They get
+   * DNS records but no load-balanced traffic. Older versions ignore this field.
    */
   readonly starting?: readonly NamedTask[];
 }

@@ -6,7 +6,7 @@ import { createIpv6Mapper, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getTunnelAddress } from "../wireguard/tunnel.ts";
 
 export interface Backend extends TaskAddress {
-  /** Absent for a backend of the HTTP proxy. */
+  /** Absent for a backend of the HTTP proxy, and for a task that only has DNS records. */
   readonly taskId?: TaskId;
 }
 
@@ -20,6 +20,8 @@ export function listBackends({ ports, networks }: DesiredDataPlane): Map<string,
   const found = new Map<string, Backend>();
   for (const { backends } of ports) for (const backend of backends) found.set(backend.address, backend);
   for (const [networkId, { services }] of networks) {
+    for (const { address } of services.flatMap(({ names, starting = [] }) => (names.length > 0 ? starting : [])))
+      found.set(getAddressKey({ address, networkId }), { address, networkId });
     for (const { address, taskId } of services.flatMap(({ backends }) => backends))
       found.set(getAddressKey({ address, networkId }), { address, networkId, taskId });
   }
@@ -32,27 +34,29 @@ export function listBackends({ ports, networks }: DesiredDataPlane): Map<string,
  */
 export function withoutBackends(desired: DesiredDataPlane, keys: ReadonlySet<string>): DesiredDataPlane {
   if (keys.size === 0) return desired;
-  const filter = <Item extends { readonly backends: readonly TaskAddress[] }>(
-    item: Item,
-    networkId?: NetworkId,
-  ): Item => {
-    const backends = item.backends.filter(
-      ({ address }) => !keys.has(getAddressKey({ address, ...(networkId && { networkId }) })),
-    );
-    return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
-  };
-  const filterService = (service: ServiceItem): readonly ServiceItem[] => {
-    const kept = filter(service, service.networkId);
-    if (kept === service) return [service];
-    // The removed tasks keep their own DNS names, because a clustered application may need them to become ready again.
-    const { virtualIp: _, ...rest } = service;
-    const starting = service.backends.filter((backend) => !kept.backends.includes(backend));
-    return [kept, { ...rest, names: [], backends: [], starting }];
-  };
   const networks = [...desired.networks].map(
-    ([id, network]) => [id, { ...network, services: network.services.flatMap(filterService) }] as const,
+    ([id, network]) =>
+      [id, { ...network, services: network.services.flatMap((item) => filterService(item, keys)) }] as const,
   );
-  return { ...desired, networks: new Map(networks), ports: desired.ports.map((port) => filter(port)) };
+  const ports = desired.ports.map((port) => {
+    const backends = port.backends.filter(({ address }) => !keys.has(address));
+    return backends.length === 0 ? port : { ...port, backends };
+  });
+  return { ...desired, networks: new Map(networks), ports };
+}
+
+function filterService(service: ServiceItem, keys: ReadonlySet<string>): readonly ServiceItem[] {
+  const { networkId } = service;
+  const isKept = ({ address }: TaskAddress): boolean => !keys.has(getAddressKey({ address, networkId }));
+  const tasks = [...service.backends, ...(service.starting ?? [])];
+  if (tasks.every(isKept) || !tasks.some(isKept)) return [service];
+  const backends = service.backends.some(isKept) ? service.backends.filter(isKept) : service.backends;
+  // The removed tasks keep their own DNS names, because a clustered application may need them to become ready again.
+  const { virtualIp: _, ...rest } = service;
+  return [
+    { ...service, backends, starting: service.starting?.filter(isKept) ?? [] },
+    { ...rest, names: [], backends: [], starting: tasks.filter((task) => !isKept(task)) },
+  ];
 }
 
 /**

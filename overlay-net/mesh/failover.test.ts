@@ -12,6 +12,7 @@ import { getTaskTag } from "./peer-message.ts";
 interface Situation {
   readonly now?: number;
   readonly backends?: readonly number[];
+  readonly starting?: readonly number[];
   readonly silentMs?: number;
   /** The task that node 2 announces as down. */
   readonly announced?: number;
@@ -30,6 +31,7 @@ const onTask2 = (action: string): string[] => task2.map((address) => `${action} 
 
 function buildItems({
   backends = [1, 2, 3],
+  starting = [],
   owner = 2,
   peers = [2, 3],
   fenced = [],
@@ -45,7 +47,14 @@ function buildItems({
     ...[1, owner, 3].flatMap((node, at) =>
       node === 0 ? [] : ({ kind: "endpoint", networkId, ...onNetwork(at + 1), ...getNode(node) } as const),
     ),
-    { kind: "service", networkId, serviceId, names: ["web"], backends: backends.map(onNetwork) },
+    {
+      kind: "service",
+      networkId,
+      serviceId,
+      names: ["web"],
+      backends: backends.map(onNetwork),
+      starting: starting.map(onNetwork),
+    },
     { kind: "port", mode: "ingress", protocol: "tcp", publishedPort: 80, serviceId, backends: backends.map(onMesh) },
     {
       ...{ kind: "task", id: getTaskId(1), serviceId, serviceName: "web", slot: 1, serviceLabels: {}, ports: [] },
@@ -101,6 +110,13 @@ test("removes a task that is down from its service's DNS records, and keeps the 
   const zone = buildZone(start()({ announced: 2 }).desired);
   expect(lookUpAddresses(zone, "10.200.1.7", "web")).toEqual(["10.0.1.1", "10.0.1.3"]);
   expect(lookUpAddresses(zone, "10.200.1.7", "t2")).toEqual(["10.0.1.2"]);
+});
+
+test("removes a task that only has DNS records while its node is silent", () => {
+  const resolve = (situation: Situation) =>
+    lookUpAddresses(buildZone(start()({ backends: [1], starting: [2], ...situation }).desired), "10.200.1.7", "web");
+  expect(resolve({ announced: 2 })).toEqual(["10.0.1.1", "10.0.1.2"]);
+  expect(resolve({ silentMs: silenceMs.unresponsive })).toEqual(["10.0.1.1"]);
 });
 
 test.each<[string, Situation, readonly string[]]>([
