@@ -1,4 +1,4 @@
-import type { NetworkId, TaskId } from "../../base/id.ts";
+import type { TaskId } from "../../base/id.ts";
 import { parseAddress, parseSubnet, stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { Assignments, ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
