@@ -44,7 +44,7 @@ const delayLine = `
   const socket = dgram.createSocket("udp4", (packet) => {
     const tcp = packet.subarray(packet[22] >> 4 === 4 ? 42 : 62);
     const sum = tcp.reduce((total, byte, at) => total + (at % 2 ? byte : byte * 256), 0);
-    if (tcp.length >= 20 && tcp.readUInt16BE(0) === 80) tcp.writeUInt16BE(0xffff - (sum % 0xffff), 16);
+    if (tcp.length >= 20 && tcp.readUInt16BE(0) >= 80) tcp.writeUInt16BE(0xffff - (sum % 0xffff), 16);
     setTimeout(() => socket.send(packet, 4789, "10.99.1.2"), 2500);
   });
   socket.bind(4789, () => console.log("listening"))`;
@@ -65,7 +65,13 @@ export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluste
   },
 
   "reaches a backend with a round-trip time of 2.5 seconds": async (cluster) => {
-    await cluster.assign(keepBackend("t2"));
+    // With many backends, a late SYN-ACK rarely matches the conntrack entry of a later attempt.
+    const task = { taskId: asId<"task">("t2"), address: "10.200.2.10", hasIpv6: true } as const;
+    const backends = Array.from({ length: 100 }, (_, index) => ({ ...task, port: 100 + index }));
+    await cluster.assign((item) => (item.kind === "port" ? { ...item, backends } : keepBackend("t2")(item)));
+    await cluster.at.task2.sh(
+      "nft 'table inet ports { chain c { type nat hook prerouting priority 0; tcp dport 100-199 redirect to 80; }; }'",
+    );
     await cluster.at.router.serve([process.execPath, "-e", delayLine]);
     await cluster.at.router.sh(`nft 'table ip fault {
       chain arriving { type filter hook prerouting priority 0; iifname to2 udp dport 4789 ip daddr set 10.99.2.1; }
