@@ -24,9 +24,12 @@ export const swarmCluster: Cluster = {
 const swarmPort = 2377;
 
 /** Starts the engines of `swarmCluster`, and joins them into a swarm. */
-export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions, "images" | "steps">): Promise<void> {
+export async function startSwarm(
+  { images, steps = silentSteps }: Pick<UpOptions, "images" | "steps">,
+  imageName: string = benchImage,
+): Promise<void> {
   const { lab } = swarmCluster;
-  const needed = images.filter(({ name }) => name === benchImage);
+  const needed = images.filter(({ name }) => name === imageName);
   await lab.up({ managers: 3, workers: 2, agents: false, images: needed, steps });
   await steps.step("swarm", () => formSwarm(lab.nodes));
 }

@@ -151,9 +151,9 @@ export class Deployment {
   }
 }
 
-async function getImageId({ lab }: Cluster): Promise<string> {
+export async function getImageId({ lab }: Pick<Cluster, "lab">, name: string = benchImage): Promise<string> {
   const engine = new RestClient(lab.host("m1").engineSocket, 1);
-  const { Id } = (await engine.requestOk("GET", `/images/${benchImage}/json`)) as { Id: string };
+  const { Id } = (await engine.requestOk("GET", `/images/${name}/json`)) as { Id: string };
   await engine.close();
   return Id;
 }

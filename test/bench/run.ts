@@ -8,6 +8,7 @@ import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { delivery } from "./delivery.ts";
+import { type FailureRun, failureRequirements, runFailures, selectFailureRuns } from "./failures/main.ts";
 import { idleCost } from "./idle.ts";
 import { manyRoutes } from "./ingress/many-routes.ts";
 import { requestsPerCpuSecond } from "./ingress/requests.ts";
@@ -27,6 +28,7 @@ import { volumeMoves } from "./volumes.ts";
  * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
  * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
  * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
+ * `-- failures [SCENARIO…] [only=skein|swarm]` runs the failure scenarios instead, which create their own labs.
  */
 
 export interface Row {
@@ -41,7 +43,8 @@ export type Benchmarks = readonly (readonly [string, Benchmark])[];
 
 const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
-const selected = words.filter((arg) => !arg.includes("="));
+const failureRuns = words.includes("failures") ? parseFailureArguments() : undefined;
+const selected = failureRuns === undefined ? words.filter((arg) => !arg.includes("=")) : [];
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
 const commits = words.filter((arg) => arg.startsWith("commit=")).map((arg) => arg.slice("commit=".length));
 const skeinBenchmarks: Benchmarks = [
@@ -72,24 +75,26 @@ if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a pos
 for (const arg of selected) {
   const names = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
-    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
+    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures`);
 }
 await setUp(steps, [
   requirements.wg,
   requirements.wireguard,
-  requirements.curl,
-  requirements.wrk,
-  requirements.registry,
-  requirements.restic,
-  requirements.rsync,
+  ...(failureRuns === undefined
+    ? [requirements.curl, requirements.wrk, requirements.registry, requirements.restic, requirements.rsync]
+    : failureRequirements),
 ]);
 const images = await steps.step("demo images", buildDemoImages);
 // Build first, so that the benchmarks run the binary that users install instead of the sources.
-await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
+if (process.env["SKEIN_LAB_SKEIND"] === undefined)
+  await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
 process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;
 const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.down());
 await downAll();
-try {
+if (failureRuns === undefined) await runInSharedLab().finally(downAll);
+else if (!(await runFailures(failureRuns, images, steps))) process.exitCode = 1;
+
+async function runInSharedLab(): Promise<void> {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
   const rows = [...(await runAll(skeinBenchmarks.filter(isBenchmarkSelected)))];
   const comparisons = comparisonBenchmarks.filter(isBenchmarkSelected);
@@ -99,8 +104,14 @@ try {
   await swarmCluster.lab.down();
   rows.push(...(await runAll(finalBenchmarks.filter(isBenchmarkSelected))));
   print(rows);
-} finally {
-  await downAll();
+}
+
+function parseFailureArguments(): readonly FailureRun[] {
+  try {
+    return selectFailureRuns(words.filter((arg) => arg !== "failures"));
+  } catch (error) {
+    return exitWithError(getErrorMessage(error));
+  }
 }
 
 function isBenchmarkSelected([name]: Benchmarks[number]): boolean {
