@@ -17,6 +17,7 @@
  *
  * Before version 2.8, HAProxy ends an HTTP/2 stream normally even if the task has truncated the response. The filter
  * therefore watches a body that does not arrive together with its headers, and resets the stream if the body is cut off.
+ * Versions 2.8.0 to 2.8.14 have the same fault for chunked bodies, but end the stream before they call the filter.
  *
  * HAProxy 2.4 has no Lua filters, so it uses the action for all requests that cannot be repeated, except large uploads.
  */

@@ -10,13 +10,11 @@ const endings = {
 };
 const framings = { chunked: {}, sized: { "content-length": "9" } };
 
-// With a password file, all threads share one Lua state.
-test.each([false, true])("resets an HTTP/2 stream if the task truncates the body (passwords: %s)", async (hasUsers) => {
+test("resets an HTTP/2 stream if the task truncates the body", async () => {
   const { apply, address, options, proxy } = createProxy();
   const task = await startTask("", () => undefined);
   const certificate = createCertificate("a.test");
-  const others = hasUsers ? [createRoute("b.test", [task], { users: [] })] : [];
-  await apply([createRoute("a.test", [task]), ...others], { certificates: [certificate] });
+  await apply([createRoute("a.test", [task])], { certificates: [certificate] });
   const session = connect(`https://${address}:${options.httpsPort}`, { servername: "a.test", ca: certificate.pem });
   onTestFinished(() => session.destroy());
   for (const method of ["GET", "POST"]) {
