@@ -7,10 +7,7 @@ import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import type { Namespace } from "./namespace.ts";
 import { type NamespaceCluster, virtualIp } from "./namespace-cluster.ts";
 
-/*
- * Failures of node 2 and of its task, with real packets. Each scenario starts with a healthy cluster. The scenarios do
- * not use vitest, so that they can also run in a virtual machine.
- */
+/* Failures of node 2 and of its task, with real packets. Each scenario starts with a healthy cluster. */
 
 type Path = readonly [from: keyof NamespaceCluster["at"], host: string, port: number];
 type Edit = (item: AssignmentItem) => AssignmentItem;
