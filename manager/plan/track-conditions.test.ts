@@ -137,6 +137,12 @@ describe("flapping", () => {
     expect(listConditions()).toEqual([]);
   });
 
+  test("keeps the replacement of a task whose constraint was removed", () => {
+    const { play, listRunning } = startCluster("constraint=node.id==w1");
+    play("update web anywhere", ...flap, ...flap);
+    expect(listRunning()).toEqual(["w2"]);
+  });
+
   test("takes three slow reboots, and ends when the availability changes", () => {
     const { play, listConditions } = startCluster();
     play(...flap, "wait 120000", ...flap, "wait 120000");

@@ -11,6 +11,7 @@ import { type ConfiguredService, getMode } from "../../../model/service/service.
 import type { Mount } from "../../../model/service/spec.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
+import { isOutdated } from "./outdated.ts";
 
 /* Decides which tasks leave a node because of its conditions. */
 
@@ -51,7 +52,9 @@ export function yieldsToReplacement(
   return slot.wanted.some((other) => {
     const otherNode = other.nodeId && view.node(other.nodeId);
     const isHealthy = otherNode?.status.state === "ready" && getConditions(otherNode).length === 0;
-    return isHealthy && isAvailable(other) && other.slot === task.slot && other.specVersion === task.specVersion;
+    if (!isHealthy || !isAvailable(other) || other.slot !== task.slot) return false;
+    // An update that only relaxes the placement rules changes the version, but replaces no task.
+    return other.specVersion === task.specVersion || ![task, other].some((each) => isOutdated(each, service, view));
   });
 }
 
