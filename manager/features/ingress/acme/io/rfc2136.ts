@@ -17,7 +17,9 @@ import {
 import { type DnsProvider, delegationHint, type TxtRecord } from "./dns-provider.ts";
 
 const timeoutMs = 10_000;
+const notAuth = 9;
 const firstTsigError = 16;
+const badKey = 17;
 const explanations: ReadonlyMap<number, string> = new Map([
   [2, "SERVFAIL: check the nameserver's log"],
   [5, "REFUSED: allow the TSIG key to update TXT records in the zone"],
@@ -57,8 +59,13 @@ export class Rfc2136Provider implements DnsProvider {
 
   async #findZone(name: string, signal: AbortSignal): Promise<string> {
     for (const candidate of listZoneCandidates(name)) {
-      const { code, hasSoaAnswer } = await this.#exchange(encodeSoaQuery(randomInt(65_536), candidate), signal);
+      const { code, hasSoaAnswer, isAuthentic } = await this.#exchange(
+        encodeSoaQuery(randomInt(65_536), candidate),
+        signal,
+      );
       if (code >= firstTsigError) throw this.#createError(code);
+      // Knot DNS 3.4 reports an unknown key with an unsigned NOTAUTH that has no TSIG error code.
+      if (code === notAuth && !isAuthentic) throw this.#createError(badKey);
       if (hasSoaAnswer) return candidate;
     }
     throw new Error(
