@@ -2,6 +2,9 @@ import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "./test/runner/reporters.ts";
 import { unitFiles } from "./test/runner/unit-files.ts";
 
+// Without root, nodes keep their keys in this directory. Only login sessions already have the variable.
+if (process.getuid?.() !== 0) process.env["XDG_RUNTIME_DIR"] ??= `/dev/shm/skein-tests-${process.getuid?.()}`;
+
 const files = unitFiles();
 // The timeouts only end tests that hang. They are generous because files run in parallel.
 const timeouts = { testTimeout: 240_000, hookTimeout: 240_000, expect: { poll: { timeout: 60_000 } } };

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { onTestFinished, test } from "vitest";
+import { hasProgram } from "../test/runner/host.ts";
 import { buildFetchCommand, parseProgress } from "./demo.ts";
 import { run } from "./tools/command.ts";
 
@@ -21,7 +22,7 @@ test("returns no services when the daemon does not respond", () => {
   assert.deepEqual(parseProgress(undefined), []);
 });
 
-test("fetches the demo page when the host has only busybox's wget", async () => {
+test.runIf(hasProgram("busybox"))("fetches the demo page when the host has only busybox's wget", async () => {
   const server = createServer((_, response) => response.end("page")).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { docker } from "../../deploy/setup/docker-cli.ts";
+import { docker, readMajorVersion } from "../../deploy/setup/docker-cli.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { Node } from "../../model/node/node.ts";
 import { type Outcome, skein } from "../test/session.ts";
@@ -163,8 +163,15 @@ test("`access grant --token` prints a working token, and nothing else, on stdout
   const variables = { DOCKER_HOST: remote.host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certDirectory };
   expect(await runRemotely({ ...variables, SKEIN_TOKEN: token }, ...names)).toEqual(seen);
   expect(await runRemotely(variables, ...names)).toMatchObject({ exitCode: 1 });
+});
+
+const withCustomHeaders = test.runIf((await readMajorVersion(docker)) > 27);
+withCustomHeaders("accepts a token from the docker CLI's DOCKER_CUSTOM_HEADERS", async () => {
+  const token = (await runOnManager("access", "grant", "docker-ci", "--role", "view", "--token")).stdout.trim();
+  writeFileSync(join(certDirectory, "ca.pem"), (await runOnManager("swarm", "ca")).stdout);
+  const variables = { DOCKER_HOST: remote.host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certDirectory };
   const custom = { ...variables, DOCKER_CUSTOM_HEADERS: `Authorization=Bearer ${token}` };
-  if (existsSync(docker)) expect(await runDockerRemotely(custom, names)).toEqual(seen);
+  expect(await runDockerRemotely(custom, names)).toEqual(seen);
 });
 
 describe("manager addresses for the client", () => {

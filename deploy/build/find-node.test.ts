@@ -21,7 +21,8 @@ describe.runIf(process.getuid?.() === 0)("without glibc", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  const runSkein = (): Promise<Output> => attempt(["chroot", root, "/skein/bin/skein"]);
+  const runSkein = (): Promise<Output> =>
+    attempt(["chroot", root, "/skein/bin/skein"], { env: { PATH: `/bin:${process.env["PATH"]}` } });
   const installNode = (version: string): void =>
     writeFileSync(`${root}/bin/node`, `#!/bin/sh\necho ${version} "$@"\n`, { mode: 0o755 });
 

@@ -45,7 +45,7 @@ async function isRecent(path: string): Promise<boolean> {
 }
 
 /** Returns 0 if the path is not a docker CLI. */
-async function readMajorVersion(path: string): Promise<number> {
+export async function readMajorVersion(path: string): Promise<number> {
   if (!existsSync(path)) return 0;
   const { stdout } = await attempt([path, "--version"]);
   return Number(/^Docker version (\d+)/.exec(stdout)?.[1] ?? 0);

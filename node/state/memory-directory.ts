@@ -8,5 +8,7 @@ export function getMemoryDirectory(
   stateDir: string,
   name: "credentials" | "secrets" | "worker" | "wireguard" | "proxy",
 ): string {
-  return `/run/skein/${name}-${createHash("sha256").update(stateDir).digest("hex").slice(0, 12)}`;
+  // Only root can write to /run. skeind always runs as root, but unit tests may not.
+  const userDirectory = process.getuid?.() === 0 ? undefined : process.env["XDG_RUNTIME_DIR"];
+  return `${userDirectory ?? "/run"}/skein/${name}-${createHash("sha256").update(stateDir).digest("hex").slice(0, 12)}`;
 }

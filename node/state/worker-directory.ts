@@ -68,7 +68,8 @@ async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
  * exist, creates an empty directory.
  */
 async function copy(from: string, to: string): Promise<void> {
-  const { mode = 0o700, uid = 0, gid = 0 } = (await ignoreMissingFile(lstat(from))) ?? {};
+  // With an ID of -1, chown keeps the current owner.
+  const { mode = 0o700, uid = -1, gid = -1 } = (await ignoreMissingFile(lstat(from))) ?? {};
   await mkdir(to, { recursive: true, mode });
   await chown(to, uid, gid);
   for (const entry of (await ignoreMissingFile(readdir(from, { withFileTypes: true }))) ?? []) {

@@ -10,5 +10,8 @@ export function hasProgram(name: string): boolean {
   return spawnSync("sh", ["-c", 'command -v "$0"', name]).status === 0;
 }
 
+/** The owner for a task's secrets and configs. Only root can give files to the default owner, which is root. */
+export const currentUser = { UID: `${process.getuid?.()}`, GID: `${process.getgid?.()}` };
+
 /** Only long tests download programs from Debian unstable, which changes, or from releases that leave the mirrors. */
 export const testsOtherVersions = process.env["OTHER_VERSIONS"] === "1";

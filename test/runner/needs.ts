@@ -37,6 +37,9 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
   "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
   "overlay-net/io/host-variants.test.ts": ["Debian mirror"],
+  "overlay-net/io/kernel/nft-context.test.ts": ["nft"],
+  "overlay-net/io/mesh/failed-backends.long.ts": [...kernelNeeds, "Debian mirror"],
+  "overlay-net/io/nft/sandboxes.test.ts": kernelNeeds,
   "overlay-net/io/nft/vip-scripts.test.ts": kernelNeeds,
   "overlay-net/io/overlay/subnet-routes.test.ts": kernelNeeds,
   "test/cluster/recovery/full-disk.test.ts": ["root", "mount namespaces"],
@@ -45,6 +48,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/cluster/ssh/sudo.long.ts": ["root", "mount namespaces", "sudo"],
   "test/cluster/ssh/transport.test.ts": ["docker CLI"],
   "test/differential/differential.long.ts": labNeeds,
+  "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "mounts if root"],
 };
 

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
 import { asId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
+import { currentUser } from "../../test/runner/host.ts";
 import { MemoryEngine } from "../engine/test/memory.ts";
 import { label } from "../naming.ts";
 import { sampleTask, taskWith } from "../test/sample.ts";
@@ -304,7 +305,7 @@ test("connects a partly created container to its second network before starting 
 });
 
 test("stores secrets in memory and configs on disk for as long as the task exists", async () => {
-  const file = { Name: "key", UID: "0", GID: "0", Mode: 0o440 };
+  const file = { Name: "key", ...currentUser, Mode: 0o440 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
     Configs: [{ File: { ...file, Name: "/etc/app.conf" }, ConfigID: "c1", ConfigName: "app" }],
@@ -329,7 +330,7 @@ test("stores secrets in memory and configs on disk for as long as the task exist
 });
 
 test("keeps a config in memory when its template includes a secret", async () => {
-  const file = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
+  const file = { Name: "key", ...currentUser, Mode: 0o400 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
     Configs: [{ File: { ...file, Name: "/etc/app.conf" }, ConfigID: "c1", ConfigName: "app" }],
@@ -398,7 +399,7 @@ test("cleans up unused networks and secrets even if a terminated task's network 
   engine.exit("web.1.t1", 0);
   await harness.untilState("t1", "complete");
   path.taskWithoutNetwork = "t1";
-  const key = { File: { Name: "key", UID: "0", GID: "0", Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
+  const key = { File: { Name: "key", ...currentUser, Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
   engine.failNext("create", new EngineError("refused", "no"));
   harness.leader.change([{ kind: "secret", id: "s1", name: "key", data: "" }, taskWith("t2", { Secrets: [key] }, 2)]);
   await harness.untilState("t2", "rejected");

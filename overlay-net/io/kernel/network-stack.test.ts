@@ -48,7 +48,7 @@ test.runIf(hasNetworkNamespaces)("creates a bridge with a port, peer entries and
     { do: "replaceNeighbour", link: "br0", address: "10.0.1.11", mac },
   ]);
   expect(runIn(names[1], "ip", "-d", "link", "show", "vx0")).toMatch(
-    /master br0 .*vxlan id 4097 local 10\.99\.0\.1 .*dstport 4789 nolearning.* learning off .*neigh_suppress on/s,
+    /master br0 .*vxlan id 4097 local 10\.99\.0\.1 .*dstport 4789 .*nolearning.* learning off .*neigh_suppress on/s,
   );
   expect(runIn(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
   const table = { neighbours: new Map([["10.0.1.11", mac]]), tunnels: new Map([[mac, "10.99.0.2"]]) };

@@ -35,7 +35,10 @@ async function getCliErrors({ port }: TcpApi, root: string): Promise<readonly st
   writeFileSync(`${cluster.directory}/ca.pem`, root);
   const host = `tcp://127.0.0.1:${port}`;
   const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: cluster.directory, DOCKER_CONFIG: cluster.directory };
-  const env = { ...environment, DOCKER_HOST: host, DOCKER_CUSTOM_HEADERS: "Authorization=Bearer skein_1" };
+  const env = { ...environment, DOCKER_HOST: host };
+  // DOCKER_CUSTOM_HEADERS would need docker 27.1.
+  const HttpHeaders = { Authorization: "Bearer skein_1" };
+  writeFileSync(`${cluster.directory}/config.json`, JSON.stringify({ HttpHeaders }));
   const dockerError = await new Promise<string>((resolve) => {
     execFile(docker, ["node", "ls"], { env }, (_error, _stdout, stderr) => resolve(stderr));
   });

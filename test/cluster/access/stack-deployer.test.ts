@@ -54,8 +54,10 @@ beforeAll(async () => {
     DOCKER_TLS_VERIFY: "1",
     DOCKER_CERT_PATH: cluster.directory,
     DOCKER_CONFIG: cluster.directory,
-    DOCKER_CUSTOM_HEADERS: `Authorization=Bearer ${token}`,
   };
+  // DOCKER_CUSTOM_HEADERS would need docker 27.1.
+  const HttpHeaders = { Authorization: `Bearer ${token}` };
+  writeFileSync(`${cluster.directory}/config.json`, JSON.stringify({ HttpHeaders }));
   const inBank = "--label com.docker.stack.namespace=bank";
   await asAdmin("network create --driver overlay proxy");
   await asAdmin(`secret create ${inBank} bank_vault content`);

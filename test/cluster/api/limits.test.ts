@@ -6,6 +6,7 @@ import { limits } from "../../../base/limit.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { allocateNodeIndex, findFreeMeshHost } from "../../../overlay-net/ipam/node-index.ts";
 import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
+import { currentUser } from "../../runner/host.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 
 /*
@@ -127,7 +128,7 @@ const cases: Readonly<Record<string, Case>> = {
       };
       const Configs = many(Math.ceil(bytes / 100_000), (at) => ({
         ...reference,
-        File: { Name: `/f${at}`, UID: "0", GID: "0", Mode: 0o444 },
+        File: { Name: `/f${at}`, ...currentUser, Mode: 0o444 },
       }));
       return service({}, {}, { Configs });
     },

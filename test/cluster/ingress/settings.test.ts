@@ -5,6 +5,7 @@ import { realClock, realRandom } from "../../../base/io/real.ts";
 import { type Outcome, skein } from "../../../cli/test/session.ts";
 import { createRoot } from "../../../manager/ca/io/certificate.ts";
 import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../../model/http/ingress.ts";
+import { currentUser } from "../../runner/host.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
@@ -92,7 +93,7 @@ test.each([
 
 test("warns if a service mounts the DNS credential", async () => {
   const { body } = await manager.request("POST", "/secrets/create", { Name: "token", Data: btoa("token") });
-  const Secrets = [{ SecretID: body.ID, SecretName: "token", File: { Name: "token", UID: "0", GID: "0", Mode: 256 } }];
+  const Secrets = [{ SecretID: body.ID, SecretName: "token", File: { Name: "token", ...currentUser, Mode: 256 } }];
   const TaskTemplate = { ContainerSpec: { Image: "busybox", Secrets } };
   expect((await manager.request("POST", "/services/create", { Name: "web", TaskTemplate })).status).toBe(201);
   expect(await run("ingress update --dns-provider cloudflare --dns-secret token")).toMatchObject({

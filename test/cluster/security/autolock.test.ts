@@ -19,6 +19,7 @@ import {
   unlockIdentity,
 } from "../../../node/state/identity.ts";
 import { nameOfKey } from "../../../raft/io/keys.ts";
+import { currentUser } from "../../runner/host.ts";
 import { freePort, type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
@@ -153,7 +154,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
     const Data = Buffer.from(text).toString("base64");
     ids.set(kind, (await first.request("POST", `/${kind}s/create`, { Name: kind, Data })).body.ID);
   }
-  const File = { Name: "file", UID: "0", GID: "0", Mode: 0o444 };
+  const File = { Name: "file", ...currentUser, Mode: 0o444 };
   const ContainerSpec = {
     Image: "busybox",
     Env: ["TOKEN=the token in the environment"],

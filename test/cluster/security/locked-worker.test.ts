@@ -1,10 +1,10 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { isBackend } from "../../../manager/assign/shared-items.ts";
 import { generateKey } from "../../../manager/ca/io/key.ts";
 import { createRequest } from "../../../manager/ca/io/request.ts";
 import { callOnce } from "../../../manager/io/rpc/calls.ts";
 import { createManagerCredentials } from "../../../manager/io/rpc/trust.ts";
+import { isBackend } from "../../../model/task/backends.ts";
 import { MemoryCredentials } from "../../../node/autolock/memory-credentials.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";

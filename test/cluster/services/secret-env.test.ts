@@ -7,6 +7,7 @@ import { skein } from "../../../cli/test/session.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { readOnlyCaller } from "../../../worker/docker-socket.ts";
+import { currentUser } from "../../runner/host.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
 const cluster = new TestCluster((name, description) => ({ ...description, hasSecretEnv: name !== "older" }));
@@ -25,7 +26,8 @@ beforeAll(async () => {
   const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
   await older.request("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
   await manager.request("POST", "/secrets/create", { Name: "pw", Data: btoa("opal\n") });
-  const flags = ["--name", "db", "--replicas", "2", "--secret", "pw", "--no-resolve-image", "--detach"];
+  const secret = `source=pw,uid=${currentUser.UID},gid=${currentUser.GID}`;
+  const flags = ["--name", "db", "--replicas", "2", "--secret", secret, "--no-resolve-image", "--detach"];
   await run("service", "create", ...flags, "--env", 'PASSWORD={{secret "pw"}}', "--env", "USER=joe", "busybox");
   engine.replyTo = (url) => {
     const [plan] = manager.engine.plans.values();

@@ -5,6 +5,7 @@ import type { Random } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import { finishDueWaits } from "../../../base/io/coalesced-wait.ts";
 import { realRandom } from "../../../base/io/real.ts";
+import { currentUser } from "../../../test/runner/host.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { label } from "../../naming.ts";
 import { sampleTask, taskWith } from "../../test/sample.ts";
@@ -369,7 +370,7 @@ test("removes the containers of unknown tasks once all assignments have arrived"
 });
 
 test("removes task containers and secrets when the node leaves the swarm", async () => {
-  const key = { File: { Name: "key", UID: "0", GID: "0", Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
+  const key = { File: { Name: "key", ...currentUser, Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
   harness.leader.assign(taskWith("t1", { Secrets: [key] }), { kind: "secret", id: "s1", name: "key", data: "" });
   const worker = await harness.start();
   await harness.untilState("t1", "running");
