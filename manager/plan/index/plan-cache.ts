@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
@@ -115,6 +116,11 @@ function affectsDrainedNodes(before: Service, after: Service): boolean {
   );
 }
 
+/** One node's report can make another node eligible for pending tasks. See `findFallbackManager`. */
+function preventsFallback(node: Node | undefined): boolean {
+  return node?.status?.state !== "down" && node?.description?.meshReach !== "none";
+}
+
 function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
   switch (write.table) {
     case "task":
@@ -123,6 +129,7 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "node":
       clusterIndex.changeNode(asId(write.id), write.after);
+      if (preventsFallback(write.before) !== preventsFallback(write.after)) clusterIndex.queue.wake("all");
       clusterIndex.queue.wakeVolumeUsers();
       return;
     case "service":
