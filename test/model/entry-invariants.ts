@@ -26,6 +26,7 @@ import { parseConstraints, satisfiesConstraints } from "../../scheduler/constrai
 import { matchesPlatform } from "../../scheduler/filter.ts";
 import { countGenericResources, getName } from "../../scheduler/generic-resources.ts";
 import { getDemand, getHostPorts, Load } from "../../scheduler/load.ts";
+import { isLeftOnHungNode } from "./faults/fault-invariants.ts";
 import { assertDistinct, assertInvariant } from "./invariant.ts";
 
 /** Checks the invariants that must hold after every Raft entry. */
@@ -67,7 +68,7 @@ function checkStartTime({ state, now }: TestLeader, task: Task): void {
   // In a service with skein.on-lost=fence, a task does not have to wait for a previous task that never ran.
   if (before.neverStarted === true && service !== undefined && isFenced(service)) return;
   const node = state.node(before.nodeId);
-  const isLost = node === undefined || node.status.state === "down";
+  const isLost = node === undefined || node.status.state === "down" || isLeftOnHungNode(state, before);
   const isUnkillable = !isDesiredAlive(before) && before.status.error !== undefined;
   const isForgotten = !isDesiredAlive(before) && (before.stoppingSince ?? now) + times.orphanMs < now;
   assertInvariant(isLost || isUnkillable || isForgotten, `${task.id} did not wait for ${before.id}`);

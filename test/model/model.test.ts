@@ -21,6 +21,6 @@ describe.each([
 
   test.each(starts)("upholds all invariants in random histories, starting from seed %i", async (start) => {
     for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
-      expect(await runSeed(item, hasStorage)).toBe(undefined);
+      expect(await runSeed(item, { hasStorage })).toBe(undefined);
   });
 });

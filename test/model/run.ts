@@ -1,5 +1,6 @@
 import type { TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
 import { Random } from "../../raft/test/random.ts";
+import { addFaults } from "./faults/histories.ts";
 import { InvariantViolation } from "./invariant.ts";
 import { generateOperations } from "./operation.ts";
 import { ClusterSimulation, type SimulationOptions } from "./simulation.ts";
@@ -19,10 +20,15 @@ const planningModes: readonly TestLeaderOptions[] = [
  * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all
  * invariants held.
  */
-export async function runSeed(seed: number, hasStorage = false): Promise<string | undefined> {
-  const lines = (hasStorage ? generateStorageOperations : generateOperations)(new Random(seed));
+export async function runSeed(
+  seed: number,
+  { hasStorage = false, hasFaults = false, ...options }: SimulationOptions & { readonly hasFaults?: boolean },
+): Promise<string | undefined> {
+  const random = new Random(seed);
+  const operations = (hasStorage ? generateStorageOperations : generateOperations)(random);
+  const lines = hasFaults ? addFaults(random, operations) : operations;
   const mode = { ...planningModes[seed % planningModes.length], hasStorage };
-  const rule = await findViolation(lines, mode);
+  const rule = await findViolation(lines, { ...mode, ...options });
   if (rule === undefined) return undefined;
   const short = await shrink(lines, mode, rule);
   const replay = `SEED=${seed} ${JSON.stringify(mode)}, ${lines.length} lines, shrunk to:`;

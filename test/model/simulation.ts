@@ -1,3 +1,4 @@
+import { assertPresent } from "../../base/assert.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
 import { adoptBackup } from "../../manager/control/cluster/restore.ts";
@@ -19,6 +20,8 @@ import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";
 import { checkEntry } from "./entry-invariants.ts";
 import { ExtensionInvariants } from "./extension-invariants.ts";
+import { FaultInvariants } from "./faults/fault-invariants.ts";
+import { faultKinds, NodeFaults } from "./faults/node-faults.ts";
 import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
 import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
@@ -30,6 +33,8 @@ import { toText, Worker } from "./worker.ts";
 export interface SimulationOptions extends TestLeaderOptions {
   /** Whether the nodes have disks and report their volumes. Moves, backups and restricted users need this. */
   readonly hasStorage?: boolean;
+  /** Collects the situations that `FaultInvariants` has checked. */
+  readonly reached?: Set<string>;
 }
 
 /**
@@ -43,6 +48,9 @@ export class ClusterSimulation {
   readonly #workers = new Map<NodeId, Worker>();
   readonly #extensions = new ExtensionInvariants();
   readonly #storage: Storage | undefined;
+  readonly #faults: NodeFaults;
+  readonly #faultInvariants: FaultInvariants;
+  #hasLeader = true;
   /** The last backup of the cluster state. */
   #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
   #entries = 0;
@@ -53,6 +61,8 @@ export class ClusterSimulation {
     this.#script = new ScenarioRunner(options);
     this.#world = this.#script.world;
     this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
+    this.#faults = new NodeFaults(this.#world);
+    this.#faultInvariants = new FaultInvariants(this.#faults, options.reached);
     this.#world.onApplied = (changes) => this.#checkEntry(changes);
     this.#storage = options.hasStorage === true ? new Storage(this.#world) : undefined;
     this.#addWorker(asId("m1"));
@@ -64,7 +74,7 @@ export class ClusterSimulation {
     const random = new Random(Number(option || name) || 0);
     this.#world.now += 1;
     const own = this.#operationHandlers[verb];
-    if (own !== undefined) await own(name, random);
+    if (own !== undefined) await own(name, random, option);
     else if (verb === "admin" || verb === "ci") this.#storage?.users.request(line);
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
@@ -84,6 +94,11 @@ export class ClusterSimulation {
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
     await this.#wait(Math.max(0, this.#latestTime - this.#world.now));
+    if (this.#faults.isAnyActive) {
+      await this.#wait(61_000);
+      this.#faultInvariants.checkReaction(this.#world.state);
+      this.#faults.repair();
+    }
     for (let round = 0; (await this.#runRound()) > 0; round += 1)
       assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
@@ -96,7 +111,7 @@ export class ClusterSimulation {
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
 
-  readonly #operationHandlers: Readonly<Record<string, (name: string, random: Random) => unknown>> = {
+  readonly #operationHandlers: Readonly<Record<string, (name: string, random: Random, option: string) => unknown>> = {
     join: (name) => this.#join(name),
     kill: (name) => this.#kill(name),
     crash: (name) => {
@@ -110,9 +125,9 @@ export class ClusterSimulation {
     "start-unreported": (name) =>
       this.#withReachableWorker(name, (worker) => {
         this.#sync(worker);
-        worker.finish();
+        this.#advance(worker);
       }),
-    move: (name, random) => this.#workers.get(asId(name))?.move(random),
+    move: (name, random) => this.#advance(this.#workers.get(asId(name)), random),
     deliver: (name, random) =>
       this.#withReachableWorker(name, (worker) => this.#observe([this.#reports(worker, random)])),
     busy: (_, random) => this.#busy(random),
@@ -131,7 +146,48 @@ export class ClusterSimulation {
     heal: () => this.#heal(),
     leader: () => this.#changeLeader(0),
     away: (ms) => this.#changeLeader(Number(ms)),
+    leaderless: (ms, random) => this.#runWithoutLeader(Number(ms), random),
+    impair: (name, _, option) =>
+      this.#faults.impair(
+        asId(name),
+        assertPresent(
+          faultKinds.find((kind) => kind === option),
+          `the fault ${option}`,
+        ),
+      ),
+    repair: (name) => this.#faults.repair([asId(name)]),
   };
+
+  /** Advances the worker's containers by one random step, or else to their desired states. A hung runtime does nothing. */
+  #advance(worker: Worker | undefined, random?: Random): void {
+    if (worker === undefined || this.#faults.has(worker.id, "hang")) return;
+    if (random === undefined) worker.finish();
+    else worker.move(random);
+  }
+
+  /** Containers exit and hosts reboot while there is no leader. The nodes then connect to a new leader. */
+  #runWithoutLeader(ms: number, random: Random): void {
+    const { state } = this.#world;
+    const connected = this.#reachableWorkers();
+    this.#hasLeader = false;
+    for (const worker of connected) {
+      const active = worker.activeTasks();
+      if (random.chance(0.5)) worker.fault(random);
+      else {
+        worker.crash();
+        this.#storage?.restartNode(worker.id);
+      }
+      const exited = active.filter((id) => !worker.activeTasks().includes(id));
+      this.#advance(worker, random);
+      for (const task of exited.flatMap((id) => state.task(id) ?? []))
+        this.#faultInvariants.checkLocalRestart(state, task, worker.activeTasks().includes(task.id));
+    }
+    checkSingleWriterPerSlot(state, this.#workers.values());
+    this.#hasLeader = true;
+    this.#world.now += ms;
+    this.#loseSessions();
+    for (const { id } of connected) this.#revive(id);
+  }
 
   #join(name: string): void {
     const id = asId<"node">(name);
@@ -144,6 +200,10 @@ export class ClusterSimulation {
     const worker = new Worker(id);
     this.#workers.set(id, worker);
     this.#storage?.attach(worker);
+    const { accepts } = worker;
+    worker.accepts = (item) => this.#faults.getCreationError(id) === undefined && accepts(item);
+    worker.isCutOff = () => !this.#hasLeader || this.#world.state.node(id)?.status.state === "down";
+    this.#faults.report();
   }
 
   #kill(name: string): void {
@@ -197,6 +257,7 @@ export class ClusterSimulation {
     if (worker === undefined || this.#world.state.node(id) === undefined) return;
     worker.reconnect();
     this.#world.observe(nodeStatus(id, "ready"));
+    this.#faults.report();
   }
 
   /** Elects a new leader after a leaderless period. A negative period means that the new leader's clock is behind. */
@@ -222,7 +283,7 @@ export class ClusterSimulation {
     for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
       for (const worker of this.#reachableWorkers()) {
         if (random.chance(0.8)) this.#sync(worker);
-        worker.move(random);
+        this.#advance(worker, random);
       }
       this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
       await this.#storage?.step(this.#reachableWorkers(), random);
@@ -235,7 +296,7 @@ export class ClusterSimulation {
       const workers = this.#reachableWorkers();
       for (const worker of workers) {
         this.#sync(worker);
-        worker.finish();
+        this.#advance(worker);
       }
       const reports = workers.map((worker) => this.#reports(worker, undefined));
       if (this.#observe(reports) + ((await this.#storage?.step(workers)) ?? 0) === 0) return round;
@@ -290,7 +351,7 @@ export class ClusterSimulation {
   }
 
   #reports(worker: Worker, random: Random | undefined): Observation & { kind: "reports" } {
-    return { kind: "reports", nodeId: worker.id, reports: worker.deliver(random) };
+    return { kind: "reports", nodeId: worker.id, reports: this.#faults.addErrors(worker.id, worker.deliver(random)) };
   }
 
   #observe(all: readonly (Observation & { kind: "reports" })[]): number {
@@ -313,6 +374,7 @@ export class ClusterSimulation {
   #checkEntry(changes: readonly AppliedChange[]): void {
     this.#assigner.onCommit(changes);
     checkEntry(this.#world, changes);
+    this.#faultInvariants.checkEntry(this.#world.state, changes);
     checkMinAvailable(this.#world.state, changes);
     // The storage invariants replace the rule that a slot never leaves its node.
     if (this.#storage === undefined) this.#extensions.check(this.#world, changes);

@@ -32,11 +32,16 @@ const soakParts = [
   defineSoak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   defineSoak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
   defineSoak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
-  defineSoak("model", "2,000 random histories of the planner, and 5,000 with data and permissions", [
-    "test/model/model.test.ts",
-    "test/model/corrupt-rows.test.ts",
-    "manager/plan/release/held-update.test.ts",
-  ]),
+  defineSoak(
+    "model",
+    "2,000 random histories of the planner, 5,000 with data and permissions, and 4,000 with node faults",
+    [
+      "test/model/model.test.ts",
+      "test/model/faults/faults.test.ts",
+      "test/model/corrupt-rows.test.ts",
+      "manager/plan/release/held-update.test.ts",
+    ],
+  ),
   defineSoak("swarms", "random faults in clusters, with loss of quorum", [
     "test/cluster/membership/random-swarm.test.ts",
   ]),

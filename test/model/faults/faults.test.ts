@@ -1,0 +1,67 @@
+import { expect, test } from "vitest";
+import { soakSize } from "../../../raft/test/soak.ts";
+import { findViolation, runSeed } from "../run.ts";
+
+/*
+ * Like ../model.test.ts, with half-broken nodes and periods without a leader. An invariant proves nothing about a
+ * situation that never occurs, so the first histories must also reach the listed situations.
+ */
+
+const seed = process.env["SEED"];
+const sample = 30;
+const runs = Number(process.env["RUNS"] ?? soakSize({ sample, full: 2_000 }));
+const listSeeds = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, index) => from + index);
+
+const subjects = [
+  {
+    subject: "placement",
+    hasStorage: false,
+    situations: [
+      "task leaves because of runtime-hung",
+      "task leaves because of no-data-path",
+      "task stays during a widespread fault",
+      "task with a broken mount starts elsewhere",
+      "no-data-path widespread",
+      "peer-unreachable unconfirmed",
+      "starts-fail active",
+      "packet-loss active",
+      "flapping active",
+      "low-memory active",
+      "stateless task restarts without a leader",
+      "one-time task stays down without a leader",
+    ],
+  },
+  {
+    subject: "data",
+    hasStorage: true,
+    situations: [
+      "pinned task stays on a hung node",
+      "no-data-path active",
+      "stateful task restarts without a leader",
+      "stateful task stays down without a leader",
+    ],
+  },
+];
+
+test.each(seed === undefined ? subjects : [])(
+  "upholds the $subject invariants, and reaches their safeguards",
+  async ({ hasStorage, situations }) => {
+    const reached = new Set<string>();
+    for (const item of listSeeds(0, sample))
+      expect(await runSeed(item, { hasStorage, hasFaults: true, reached })).toBeUndefined();
+    expect(situations.filter((situation) => !reached.has(situation))).toEqual([]);
+  },
+  120_000,
+);
+
+test.each(seed === undefined ? listSeeds(sample, runs) : [Number(seed)])(
+  "upholds all invariants with seed %i",
+  async (item) => {
+    for (const { hasStorage } of subjects) expect(await runSeed(item, { hasStorage, hasFaults: true })).toBeUndefined();
+  },
+);
+
+test("places a pending task on the manager once the only other node has lost its data path too", async () => {
+  const setup = ["join w1", "availability w1 pause", "network back", "describe m1 mesh=none"];
+  expect(await findViolation([...setup, "create a network=back", "describe w1 mesh=none"], {})).toBeUndefined();
+});
