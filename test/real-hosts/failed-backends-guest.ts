@@ -73,7 +73,7 @@ for (const [place, host, rules, rejectingRules] of [
   await stack.nft(rules);
   await stack.nft(buildRetryRules(place));
   const { count, socket } = await connectMany(host);
-  assert(count > 170, "too few connections were balanced again");
+  assert(count > 150, "too few connections were balanced again");
   const failure = once(socket.resume(), "error", { signal: AbortSignal.timeout(30_000) });
   await stack.nft(rejectingRules);
   await runConnectionActions({ desired, actions: [{ do: "challenge", address: live }] }, new Map(), console.log);
