@@ -46,7 +46,7 @@ function getProject(file: string, source: string): Project {
   if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
-  if (file === "test/model/model.test.ts") return "sync";
+  if (file === "test/model/model.test.ts" || file === "test/model/faults/faults.test.ts") return "sync";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
   return integration.test(file) ? "integration" : "component";
 }
