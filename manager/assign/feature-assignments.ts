@@ -1,6 +1,7 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
 import type { AssignmentItem, TaskItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -12,7 +13,7 @@ export interface FeatureAssignments {
   /** Returns the work that the node runs for the feature. */
   readonly listJobs?: (view: IndexedView, node: Node, buildTaskItem: (task: Task) => TaskItem) => readonly NodeJob[];
   /** Returns the assignment of a task with the feature's fields. */
-  readonly extendTask?: (view: IndexedView, task: Task, item: TaskItem) => TaskItem;
+  readonly extendTask?: (view: IndexedView, service: Service | undefined, task: Task, item: TaskItem) => TaskItem;
   /** Returns any other items. `tasks` are the node's unfinished tasks, including the tasks of jobs. */
   readonly buildItems?: (view: IndexedView, node: Node, tasks: readonly Task[]) => readonly AssignmentItem[];
   /** Returns the nodes whose items may have changed. Called for every Raft entry, so it must be fast. */

@@ -70,8 +70,8 @@ export function buildNodeItems(
 ): readonly AssignmentItem[] {
   const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
-  const buildItem = (task: Task): TaskItem =>
-    withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)));
+  const buildItem = (task: Task, service = view.service(task.serviceId)): TaskItem =>
+    withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
   const jobs = features.flatMap(({ listJobs }) => guard.make(node, () => listJobs?.(view, node, buildItem)) ?? []);
   const tasksToRun = [...activeTasks, ...jobs.flatMap(({ task }) => task ?? [])];
   return [
@@ -79,8 +79,9 @@ export function buildNodeItems(
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
       const item = features.reduce(
-        (built, { extendTask }) => (extendTask && guard.make(task, () => extendTask(view, task, built))) ?? built,
-        buildItem(task),
+        (built, { extendTask }) =>
+          (extendTask && guard.make(task, () => extendTask(view, service, task, built))) ?? built,
+        buildItem(task, service),
       );
       const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
       if (service === undefined || ports === item.ports) return item;

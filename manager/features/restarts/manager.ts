@@ -5,8 +5,8 @@ import { getLocalRestart } from "./rule.ts";
 export const managerFeature: ManagerFeature = {
   commands: {},
   assignments: {
-    extendTask(view, task, item) {
-      const localRestart = getLocalRestart(view, task);
+    extendTask(view, service, task, item) {
+      const localRestart = service && getLocalRestart(view, service, task);
       return localRestart === undefined ? item : { ...item, localRestart };
     },
     findAffectedNodes,

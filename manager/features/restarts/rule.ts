@@ -27,10 +27,9 @@ const unrestricted: LocalRestart = {};
  * Returns undefined for a task that must never start twice, such as a job or a release command. A canary is excluded
  * too, because a restart would hide the failure that the canary is meant to reveal.
  */
-export function getLocalRestart(view: IndexedView, task: Task): LocalRestart | undefined {
+export function getLocalRestart(view: IndexedView, service: Service, task: Task): LocalRestart | undefined {
   if (task.desiredState !== "running" || isTerminal(task) || !isReplica(task)) return undefined;
-  const service = view.service(task.serviceId);
-  if (service === undefined || task.nodeId === undefined || task.spec.Runtime === "attachment") return undefined;
+  if (task.nodeId === undefined || task.spec.Runtime === "attachment") return undefined;
   const blockedBy = findBlocker(view, service, task, task.nodeId);
   if (blockedBy !== undefined) return { blockedBy };
   return countsAttempts(task) ? { attempts: listAttempts(view, task) } : unrestricted;
