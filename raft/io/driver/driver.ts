@@ -160,8 +160,15 @@ export class Driver implements RaftNode {
         if (role !== "leader") return member;
         return { ...member, reachable: member.id === id || this.#contacts.hasRecentContact(member.id) };
       }),
+      ...(role === "leader" && { matchIndexes: this.#getMatchIndexes() }),
       diskFull: this.#disk.full,
     };
+  }
+
+  #getMatchIndexes(): Readonly<Record<number, number>> {
+    const indexes: Record<number, number> = {};
+    for (const [id, { state, match }] of this.#core.progress) if (state !== "snapshot") indexes[id] = match;
+    return indexes;
   }
 
   propose(data: Uint8Array, options?: CallOptions): Promise<number> {

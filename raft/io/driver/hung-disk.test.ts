@@ -19,7 +19,9 @@ test("steps down when the leader's fdatasync hangs, and catches up when it retur
   await expect(member.running.propose(bytes("stuck"))).rejects.toMatchObject({ code: "OUTCOME_UNKNOWN" });
   const next = await cluster.leader();
   expect(otherMembers).toContain(next);
-  await next.running.propose(bytes("during"));
+  const index = await next.running.propose(bytes("during"));
+  expect(next.running.status().matchIndexes?.[member.id]).toBeLessThan(index);
+  expect(next.running.status().matchIndexes?.[next.id]).toBe(index);
   repair.resolve();
   await eventually(() => member.recorder.values.includes("during"), "the member to catch up");
   expect(member.recorder.values).toEqual(["stuck", "during"]);
