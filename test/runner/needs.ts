@@ -12,8 +12,8 @@ const checks = {
   root: () => process.getuid?.() === 0,
   "network namespaces": () => hasNetworkNamespaces,
   "mount namespaces": () => hasMountNamespaces,
-  // Only as root, Skein confines restic to a mount namespace.
-  "mounts if root": () => hasMountNamespaces || process.getuid?.() !== 0,
+  // Only as root, Skein confines restic to a mount namespace, and inspects an HAProxy that runs as another user.
+  "all capabilities if root": () => hasMountNamespaces || process.getuid?.() !== 0,
   "lab packages": async () => (await inspectHost()).missing.length === 0,
   "docker CLI": () => existsSync(`${dockerCliDirectory}/docker`),
   "Debian mirror": () => findDebianMirror().then(Boolean, () => false),
@@ -33,6 +33,8 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "deploy/release/install-script.test.ts": ["curl"],
   "deploy/setup/debian-haproxy.ts": ["Debian mirror"],
   "deploy/vm/kernel.ts": ["root", "qemu", "Debian mirror"],
+  "ingress/io/failure-matrix.test.ts": kernelNeeds, // Destroying a connection needs CAP_NET_ADMIN.
+  "ingress/io/haproxy-updates.test.ts": ["all capabilities if root"],
   "ingress/io/test/harness.ts": ["haproxy"],
   "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
   "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
@@ -49,7 +51,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/cluster/ssh/transport.test.ts": ["docker CLI"],
   "test/differential/differential.long.ts": labNeeds,
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
-  "worker/features/backups/test/node.ts": ["restic", "mounts if root"],
+  "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
 };
 
 export function listNeeds(file: string): readonly Need[] {
