@@ -201,6 +201,8 @@ export interface RaftStatus {
    * only for themselves.
    */
   readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
+  /** The last index that each member has saved, by ID. Set only on the leader. Omits members that await a snapshot. */
+  readonly matchIndexes?: Readonly<Record<number, number>>;
   /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */
   readonly diskFull: boolean;
 }

@@ -20,6 +20,7 @@ const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
     isLocal: true,
   },
   "no-data-path": { title: (name) => `Node ${name} has no data path`, command: () => "skein doctor" },
+  "disk-hung": { title: (name) => `The disk on ${name} is not responding`, command: () => "dmesg", isLocal: true },
   "starts-fail": {
     title: (name) => `Containers fail to start on ${name}`,
     command: ({ id }) => `skein node ps --no-trunc ${id}`,

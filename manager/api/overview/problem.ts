@@ -97,7 +97,7 @@ function checkNode(node: Node): readonly Problem[] {
 function checkQuorum(nodes: readonly Node[], now: Instant): readonly Problem[] {
   const managers = nodes.filter(({ manager }) => manager !== undefined);
   const availableManagers = managers.filter(
-    ({ status, fullLogDirectory }) => !isDownOrLocked({ status }) && fullLogDirectory === undefined,
+    (node) => !isDownOrLocked(node) && node.fullLogDirectory === undefined && node.isLogStalled !== true,
   );
   const quorum = Math.floor(managers.length / 2) + 1;
   if (managers.length < 3 || availableManagers.length > quorum) return [];

@@ -50,6 +50,7 @@ import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
 import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
+import { StalledLogDetector } from "../membership/stalled-logs.ts";
 import type { Store } from "../store.ts";
 import { createVolumeReportController } from "../volumes/volume-collector.ts";
 import { AsyncQueue } from "./async-queue.ts";
@@ -100,6 +101,7 @@ export class Leader implements ManagerBackend {
   readonly #repeatedUpdates = new NoOpUpdateTracker();
   readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
+  readonly #stalledLogs = new StalledLogDetector();
   readonly #stopListening: () => void;
   #controllers: ControllerRuntime | undefined;
   #managers: ManagerAddresses;
@@ -428,7 +430,7 @@ export class Leader implements ManagerBackend {
     this.#reconciliation = this.#reconciliation.then(async () => {
       this.#isReconcileScheduled = false;
       try {
-        await this.#recordFullDisks();
+        await this.#recordDiskFaults();
         await this.#reconcileMembers();
         await this.#advanceCaRotation();
       } catch (error) {
@@ -440,10 +442,14 @@ export class Leader implements ManagerBackend {
     });
   }
 
-  async #recordFullDisks(): Promise<void> {
-    const { raft, store } = this.#options;
+  async #recordDiskFaults(): Promise<void> {
+    const { raft, store, clock } = this.#options;
     if (!this.loop.isCaughtUp) return;
-    await Promise.all(getRaftLogDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
+    const status = raft.status();
+    const stalls = this.#stalledLogs.check(status, store.state, clock.monotonic());
+    await Promise.all(
+      [...getRaftLogDiskChanges(status, store.state), ...stalls].map((change) => this.loop.observe(change)),
+    );
   }
 
   async #reconcileMembers(): Promise<void> {

@@ -1,0 +1,20 @@
+import { expect, test } from "vitest";
+import type { RaftStatus } from "../../../raft/io/types.ts";
+import { findNodeProblems } from "../../api/overview/problem.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
+import { StalledLogDetector } from "./stalled-logs.ts";
+
+test("reports a reachable manager that saves no entry for 30 seconds, until it makes progress", () => {
+  const world = new TestLeader();
+  let detector = new StalledLogDetector();
+  const check = (seconds: number, index: number, reachable = true): boolean => {
+    const status = { commitIndex: 9, matchIndexes: { 1: index }, members: [{ id: 1, reachable }] };
+    world.observe(...detector.check(status as unknown as RaftStatus, world.state, seconds * 1_000));
+    return findNodeProblems(world.state, world.now).some(({ id }) => id === "disk-hung/m1");
+  };
+  expect([check(0, 1, false), check(60, 1, false), check(61, 1), check(95, 2), check(124, 2)]).not.toContain(true);
+  expect(check(125, 2)).toBe(true);
+  detector = new StalledLogDetector();
+  expect(check(126, 0)).toBe(true);
+  expect([check(127, 3), check(128, 9), check(999, 9)]).not.toContain(true);
+});
