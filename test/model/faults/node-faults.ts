@@ -5,7 +5,7 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
 
 /**
  * The last two are not faults of a host. With `mount`, the services need a path that the node lacks. With `accuses`, the
- * node wrongly reports all its peers as unreachable and lossy.
+ * node wrongly reports one peer as unreachable and lossy.
  */
 export const faultKinds = ["hang", "isolated", "lossy", "memory", "starts", "mount", "accuses"] as const;
 export type FaultKind = (typeof faultKinds)[number];
@@ -77,7 +77,9 @@ export class NodeFaults {
   #describe(id: NodeId): Partial<NodeDescription> {
     const peers = [...this.#world.state.nodes()].map((node) => node.id).filter((peer) => peer !== id);
     const listPeers = (kind: FaultKind): readonly NodeId[] =>
-      peers.filter((peer) => this.has(id, "accuses") || this.has(id, kind) || this.has(peer, kind));
+      peers.filter(
+        (peer) => (this.has(id, "accuses") && peer === peers[0]) || this.has(id, kind) || this.has(peer, kind),
+      );
     return {
       runtimeHang: this.has(id, "hang") ? "the runtime does not respond" : "",
       meshReach: this.has(id, "isolated") ? "none" : "managers",
