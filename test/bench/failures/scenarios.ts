@@ -89,12 +89,13 @@ export const scenarios: readonly Scenario[] = [
   },
   { name: "latency", inject: (bed) => addLatency(bed, "w2", 200), minSeconds: 45 },
   { name: "latency-worker-dies", ...workerDies, prepare: (bed) => addLatency(bed, "w1", 200) },
-  { name: "encrypted-worker-dies", ...workerDies, isEncrypted: true },
+  { name: "encrypted-worker-dies", ...workerDies, isEncrypted: true, isSkeinOnly: true },
   {
     name: "encrypted-data-path-blocked",
-    inject: (bed) => block(bed, "w2", bed.isSkein ? "udp dport 4790" : "meta l4proto esp"),
+    inject: (bed) => block(bed, "w2", "udp dport 4790"),
     cause: noDataPath,
     lost: /^db/,
     isEncrypted: true,
+    isSkeinOnly: true,
   },
 ];

@@ -39,7 +39,7 @@ const services: readonly ServiceOptions[] = [
 /** Starts the services with default settings. On Swarm, every service uses dnsrr, which needs no IPVS. */
 export async function deployWorkload(testbed: Testbed, api: RestClient, isEncrypted: boolean): Promise<void> {
   const { isSkein, leader, lab } = testbed;
-  if (isEncrypted && isSkein) await skein(leader, "swarm", "update", "--encrypt");
+  if (isEncrypted) await skein(leader, "swarm", "update", "--encrypt");
   const Options = isEncrypted ? { encrypted: "" } : {};
   await api.requestOk("POST", "/networks/create", { Name: "app", Driver: "overlay", Options });
   const Image = await getImageId(testbed, workloadImage);
