@@ -5,7 +5,7 @@ import type { ServiceSpec } from "./spec.ts";
 export interface ComposeOrigin {
   /** The labels that came from parts of the file that `docker stack deploy` ignores, such as `x-skein`. */
   readonly extensionLabels: readonly string[];
-  /** The DNS names of all services in the file. They are reserved for the stack even while a service does not exist. */
+  /** The DNS names in this file and in earlier files. They are reserved for the stack even if no service has them. */
   readonly names?: readonly string[];
 }
 

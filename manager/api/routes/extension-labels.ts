@@ -36,13 +36,13 @@ export function keepExtensionLabels(
     service?.spec.TaskTemplate.Networks?.some(({ Target }) => Target === target) === true;
   if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [] };
   const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
+  const names = getReservedNames(call, service);
   const declared = listDeclaredLabels(call, spec);
   if (declared !== undefined) {
-    const names = call.query.get("stackNames")?.split(",");
     const extensionLabels = [...declared, ...omitted].sort();
-    return { spec, warnings: [], composeFile: { extensionLabels, ...(names && { names }) } };
+    return { spec, warnings: [], composeFile: { extensionLabels, ...names } };
   }
-  const composeFile = { extensionLabels: omitted };
+  const composeFile = { extensionLabels: omitted, ...names };
   const kept = Object.entries(service?.spec.Labels ?? {}).filter(([label]) => omitted.includes(label));
   if (kept.length === 0) return { spec, warnings: [], composeFile };
   const merged = { ...spec, Labels: { ...spec.Labels, ...Object.fromEntries(kept) } };
@@ -55,6 +55,17 @@ export function keepExtensionLabels(
     throw invalid(`${getErrorMessage(error)}: ${warning}`);
   }
   return { spec: merged, warnings: [warning], composeFile };
+}
+
+const reservedNamesMax = 500;
+
+/**
+ * Keeps the names of earlier files too. If a user renames `db` and forgets one of its clients, that client must fail,
+ * instead of using another stack's database.
+ */
+function getReservedNames(call: Call, service: ConfiguredService | undefined): Pick<ComposeOrigin, "names"> {
+  const names = new Set([...(call.query.get("stackNames")?.split(",") ?? []), ...(service?.composeFile?.names ?? [])]);
+  return names.size === 0 ? {} : { names: [...names].slice(0, reservedNamesMax) };
 }
 
 /**

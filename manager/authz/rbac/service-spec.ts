@@ -176,6 +176,11 @@ function mayBelongToOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && findStackByPrefix(caller, name) === undefined;
 }
 
+/** Whether the name could hide an external host, or a name of the form NAME.NETWORK, from the tasks of other stacks. */
+function isForeignDomain(caller: Caller, name: string): boolean {
+  return /\.\d*[^\d.]/.test(name) && findStackByPrefix(caller, name) === undefined;
+}
+
 /** Throws if an alias or the hostname would take over the DNS name of another stack's service. */
 function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
   const getAttachments = (candidate: ServiceSpec | undefined) => [
@@ -195,7 +200,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
     const isShared = network?.spec.Labels[stackLabel] === undefined;
     const isDenied = (alias: string): boolean => {
-      if (isShared && !allowedAliases.has(alias) && mayBelongToOtherStack(caller, alias)) return true;
+      const isForeign = mayBelongToOtherStack(caller, alias) || isForeignDomain(caller, alias);
+      if (isShared && !allowedAliases.has(alias) && isForeign) return true;
       const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
       return other !== undefined && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
     };

@@ -122,3 +122,10 @@ withDocker("lists each reason of a denial in the audit log, and merges only equa
   const countOf = (text: string) => body.filter((line) => line.Error?.includes(text)).map((line) => line.Count);
   expect([countOf("/etc"), countOf("SYS_ADMIN")]).toEqual([[2], [1]]);
 });
+
+withDocker.each(["--network name=proxy,alias=api.example.com", "--network proxy --hostname vault.proxy"])(
+  "denies a domain name on a shared network: %s",
+  async (flags) => {
+    expect((await createService(flags)).stderr).toContain("permission to use the DNS name");
+  },
+);
