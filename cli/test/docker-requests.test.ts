@@ -74,7 +74,12 @@ describe("skein matches docker's recorded requests", () => {
     // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
     const isPruned = ({ call }: RecordedRequest): boolean =>
       line.args.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
-    expect(sent.filter((request) => !isPruned(request))).toEqual(golden[name]);
+    // Only skein sends the DNS names of the file: see client/stack/origin-query.ts.
+    const withoutNames = (request: RecordedRequest): RecordedRequest => ({
+      ...request,
+      call: request.call.replace(/stackNames=[^&]*&?/, "").replace(/\?$/, ""),
+    });
+    expect(sent.filter((request) => !isPruned(request)).map(withoutNames)).toEqual(golden[name]);
   });
 });
 
