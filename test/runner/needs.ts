@@ -38,6 +38,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "ingress/io/test/harness.ts": ["haproxy"],
   "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
   "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
+  "overlay-net/io/doctor/neighbour-probes.test.ts": ["ip"],
   "overlay-net/io/host-variants.test.ts": ["Debian mirror"],
   "overlay-net/io/kernel/nft-context.test.ts": ["nft"],
   "overlay-net/io/mesh/failed-backends.long.ts": [...kernelNeeds, "Debian mirror"],
