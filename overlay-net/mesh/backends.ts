@@ -45,6 +45,24 @@ export function withoutBackends(desired: DesiredDataPlane, keys: ReadonlySet<str
   return { ...desired, networks: new Map(networks), ports };
 }
 
+/**
+ * Like `withoutBackends`, but a virtual IP also loses its last backends, so that it refuses connections instead of
+ * letting them time out. These tasks keep their DNS records.
+ */
+export function withoutDeadBackends(desired: DesiredDataPlane, keys: ReadonlySet<string>): DesiredDataPlane {
+  if (keys.size === 0) return desired;
+  const refuseIfDead = (service: ServiceItem): ServiceItem => {
+    const { networkId, backends, starting = [] } = service;
+    const isDead = backends.some(({ address }) => keys.has(getAddressKey({ address, networkId })));
+    return isDead ? { ...service, backends: [], starting: [...backends, ...starting] } : service;
+  };
+  const filtered = withoutBackends(desired, keys);
+  const networks = [...filtered.networks].map(
+    ([id, network]) => [id, { ...network, services: network.services.map(refuseIfDead) }] as const,
+  );
+  return { ...filtered, networks: new Map(networks) };
+}
+
 function filterService(service: ServiceItem, keys: ReadonlySet<string>): readonly ServiceItem[] {
   const { networkId } = service;
   const isKept = ({ address }: TaskAddress): boolean => !keys.has(getAddressKey({ address, networkId }));

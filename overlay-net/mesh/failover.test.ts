@@ -101,6 +101,12 @@ test.each<[string, Situation, string]>([
   expect(start()(situation)).toMatchObject({ used: [used, used], rejected: [] });
 });
 
+test("empties the virtual IP but keeps the DNS records when the only task is down", () => {
+  const { used, desired } = start()({ backends: [2], announced: 2 });
+  expect(used).toEqual(["t2", ""]);
+  expect(lookUpAddresses(buildZone(desired), "10.200.1.7", "web")).toContain("10.0.1.2");
+});
+
 test("announces a local task that is down only while it is a backend", () => {
   expect(start()({ isLocalTaskDown: true }).downTasks).toEqual([getTaskTag(getTaskId(1))]);
   expect(start()({ isLocalTaskDown: true, backends: [2] }).downTasks).toEqual([]);

@@ -1,7 +1,14 @@
 import type { MonotonicTime } from "../../base/clock.ts";
 import type { Assignments, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { type Backend, createOwnerLookup, getAddressKey, listBackends, withoutBackends } from "./backends.ts";
+import {
+  type Backend,
+  createOwnerLookup,
+  getAddressKey,
+  listBackends,
+  withoutBackends,
+  withoutDeadBackends,
+} from "./backends.ts";
 import { silenceMs } from "./liveness.ts";
 import { getTaskTag } from "./peer-message.ts";
 
@@ -73,7 +80,7 @@ export class BackendFailover {
     const suspectNodes = this.#updateRecords(new Map([...proxied, ...balanced]), findOwner, now);
     const downTasks = this.#updateStates(balanced, peers, { nodeIndex: assigned.self.slice, assignments });
     // Tasks that are down go first, because a task on a silent node is the better last resort.
-    const usable = withoutBackends(withoutBackends(assigned, this.#listKeys("down")), this.#listKeys("silent"));
+    const usable = withoutBackends(withoutDeadBackends(assigned, this.#listKeys("down")), this.#listKeys("silent"));
     const used = usable === assigned ? balanced : listBackends(usable);
     const nodes = new Set([assigned.self, ...assigned.peers].map(({ slice }) => slice));
     const isSilentFor = (ms: number, { nodeIndex }: BackendRecord): boolean =>

@@ -128,6 +128,19 @@ export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluste
       assert.match((await connectMany(cluster, path, 12, 30)).join(""), /^(::ffff:10.0.1.11|fd60::b){12}$/);
   },
 
+  "refuses connections to a virtual IP whose only task is down": async (cluster) => {
+    await cluster.assign((item) =>
+      item.kind === "task" && item.id === "t2" ? { ...item, isDown: true } : keepBackend("t2")(item),
+    );
+    await until(
+      { what: "the announcement of node 2", timeoutMs: 60_000, everyMs: 300 },
+      async () => !(await cluster.at.task1.sh("nft list table ip skein")).includes("10.0.1.12"),
+    );
+    for (const from of ["task1", "task2"] as const)
+      for (const host of [virtualIp, "fd60::64"])
+        assert.match(await new Client(cluster.at[from], [from, host, 80]).readLine(), /Connection refused/);
+  },
+
   "loses no new connection without conntrack timeout policies": async (cluster) => {
     for (const namespace of [cluster.at.node1, cluster.at.task1])
       await namespace.sh("nft flush table inet skein-retry");
