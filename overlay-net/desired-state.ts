@@ -48,15 +48,20 @@ export interface DesiredNetwork {
   readonly isEncrypted?: boolean;
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
+  /** The addresses of this node's tasks. Absent if there are none. */
+  readonly locals?: readonly OverlayAddress[];
   readonly services: readonly ServiceItem[];
   /** Set for a dual-stack network. The host routes the network's IPv6 traffic unless the network is internal. */
   readonly ipv6?: { readonly addressing: NetworkAddressing; readonly isRouted: boolean };
 }
 
-/** A task on another node, and the underlay address that receives the frames for that task. */
-export interface RemoteEndpoint {
+export interface OverlayAddress {
   readonly address: string;
   readonly ipv6Address?: string;
+}
+
+/** A task on another node, and the underlay address that receives the frames for that task. */
+export interface RemoteEndpoint extends OverlayAddress {
   readonly dataPathAddress: string;
 }
 
@@ -97,7 +102,10 @@ export function computeDesiredState(
   const self = items.find((item) => item.kind === "self");
   if (self === undefined) return undefined;
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
-  const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
+  const endpoints = {
+    remote: getEndpoints(items).filter((item) => item.nodeId !== self.nodeId),
+    local: filterByKind(items, "endpoint").filter((item) => item.nodeId === self.nodeId),
+  };
   const services = filterByKind(items, "service");
   const innerMtu = getVxlanInnerMtu(underlayMtu, self);
   const networks = networkItems.map(
@@ -147,26 +155,25 @@ function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[]
 function toDesiredNetwork(
   item: NetworkItem,
   innerMtu: number,
-  endpoints: readonly EndpointItem[],
+  endpoints: Readonly<Record<"local" | "remote", readonly EndpointItem[]>>,
   services: readonly ServiceItem[],
 ): DesiredNetwork {
   const requestedMtu = Number(item.options[mtuOption]);
-  const remotes = endpoints.filter((endpoint) => endpoint.networkId === item.id);
+  const remotes = endpoints.remote.filter((endpoint) => endpoint.networkId === item.id);
   const toIpv6Address = createIpv6Mapper(item);
+  const toAddresses = ({ address }: EndpointItem): OverlayAddress => {
+    const ipv6Address = toIpv6Address(address);
+    return { address: stripPrefixLength(address), ...(ipv6Address !== undefined && { ipv6Address }) };
+  };
+  const locals = endpoints.local.filter((endpoint) => endpoint.networkId === item.id).map(toAddresses);
   return {
     id: item.id,
     name: item.name,
     vni: getVni(item),
     ...(isEncrypted(item) && { isEncrypted: true }),
     mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(innerMtu, isEncrypted(item))),
-    remotes: remotes.map(({ address, dataPathAddress }) => {
-      const ipv6Address = toIpv6Address(address);
-      return {
-        address: stripPrefixLength(address),
-        dataPathAddress,
-        ...(ipv6Address !== undefined && { ipv6Address }),
-      };
-    }),
+    remotes: remotes.map((endpoint) => ({ ...toAddresses(endpoint), dataPathAddress: endpoint.dataPathAddress })),
+    ...(locals.length > 0 && { locals }),
     ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),
     services: services.filter((service) => service.networkId === item.id),
   };

@@ -5,7 +5,7 @@ import { getPathMtu } from "../../model/compat/nodes.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
-import type { Node } from "../../model/node/node.ts";
+import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -193,10 +193,11 @@ function getNodeFingerprint(node: Node | undefined): string {
 }
 
 /**
- * A fingerprint of the remaining node fields that are sent to peers: path MTU, manager status and NAT source addresses.
+ * A fingerprint of the remaining node fields that are sent to peers: path MTU, manager status, NAT source addresses
+ * and whether the node is down.
  */
 function getUnderlayFingerprint(node: Node): string {
-  return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()}`;
+  return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()} ${isDownOrLocked(node)}`;
 }
 
 function getServiceFingerprint(service: Service | undefined): string {

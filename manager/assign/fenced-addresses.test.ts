@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { stripPrefixLength } from "../../base/ip/ipv4.ts";
-import type { TaskAddress } from "../../model/task/assignment.ts";
+import type { PeerItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { managerFeatures } from "../control/test/features.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
@@ -28,6 +28,14 @@ test("fences nothing merely because a node is down", () => {
   expect(getFenced()).toBeUndefined();
 });
 
+test("marks a peer as down until it returns", () => {
+  expect(getPeer()?.isDown).toBe(true);
+  run("revive w1");
+  expect(getPeer()).not.toHaveProperty("isDown");
+  run("kill w1");
+  expect(getPeer()?.isDown).toBe(true);
+});
+
 test.each(["report db.1a=shutdown", "noderm w1 force"])("fences and reserves the addresses until `%s`", (event) => {
   const { networkId, address } = assertPresent(task.attachments[0], "the attachment");
   const fenced = [{ address: task.gatewayAddress }, { networkId, address: stripPrefixLength(address) }];
@@ -46,6 +54,10 @@ function run(...lines: readonly string[]): void {
 }
 
 function getFenced(): readonly TaskAddress[] | undefined {
+  return getPeer()?.fenced;
+}
+
+function getPeer(): PeerItem | undefined {
   const item = assigner.getAssignments(asId("m1"))?.shared[0]?.get("peer/w1")?.item;
-  return item?.kind === "peer" ? item.fenced : undefined;
+  return item?.kind === "peer" ? item : undefined;
 }

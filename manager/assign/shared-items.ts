@@ -7,7 +7,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
 import { isHostOrNoneNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
-import type { Node } from "../../model/node/node.ts";
+import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -47,6 +47,7 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
     // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
     // manager certificate but is no longer a Raft member.
     ...(peer.manager !== undefined && { isManager: true }),
+    ...(isDownOrLocked(peer) && { isDown: true }),
     ...(fenced.length > 0 && { fenced }),
   };
 }

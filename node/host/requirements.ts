@@ -84,6 +84,10 @@ const nftRequirements = {
     ),
     isFatal: false,
   },
+  bridgeRules: {
+    ...createNftRequirement("nftables for bridges", "CONFIG_NF_TABLES_BRIDGE", filterOutputHook, { family: "bridge" }),
+    isFatal: false,
+  },
   routes: createNftRequirement(
     "nftables route lookups",
     "CONFIG_NFT_FIB_IPV4",

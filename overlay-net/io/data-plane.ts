@@ -393,7 +393,7 @@ class KernelDataPlane implements DataPlane {
     await runInParallel([...desired.networks.values()], maxConcurrency, async (network) => {
       const overlay = this.#overlays.get(network.id);
       await overlay.ensure(network, desired.self);
-      await overlay.setRemotes(network.remotes);
+      await overlay.setRemotes(network, desired);
     });
     // Update the NAT mappings of every network that has containers attached, even if the network is no longer assigned.
     const networksInUse = new Map(

@@ -50,6 +50,11 @@ export function getUplinkMac(nodeIndex: number): Script {
   return formatMac(0x02, 0xfd, 0, 0, nodeIndex >>> 8, nodeIndex);
 }
 
+/** Returns the MAC address through which down nodes reach a node's tasks. See return-path-rules.ts. */
+export function getReturnMac(nodeIndex: number): Script {
+  return formatMac(0x02, 0xfc, 0, 0, nodeIndex >>> 8, nodeIndex);
+}
+
 function formatMac(...bytes: readonly number[]): Script {
   return token.mac(bytes.map((byte) => (byte & 255).toString(16).padStart(2, "0")).join(":"));
 }

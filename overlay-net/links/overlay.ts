@@ -1,9 +1,9 @@
 import { deriveMac } from "../../base/ip/ipv4.ts";
-import type { DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
+import type { DesiredDataPlane, DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";
-import { getVxlanSource, type VxlanSender } from "../wireguard/tunnel.ts";
-import { getBridgeMac, linkNames } from "./names.ts";
+import { getVxlanEndpoint, getVxlanSource, type VxlanSender } from "../wireguard/tunnel.ts";
+import { getBridgeMac, getReturnMac, linkNames } from "./names.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
 import { matchesVxlanSettings, planMtuChange, type Vxlan } from "./vxlan.ts";
 
@@ -69,4 +69,9 @@ export function getOverlayPeers(remotes: readonly RemoteEndpoint[]): readonly Pe
     const peer = { address, mac: deriveMac(address), tunnel: dataPathAddress };
     return ipv6Address === undefined ? peer : [peer, { ...peer, address: ipv6Address }];
   });
+}
+
+/** Returns a peer for the return MAC of every other node, because any node may start a task on the network later. */
+export function getReturnPeers({ isEncrypted }: DesiredNetwork, nodes: DesiredDataPlane["peers"]): readonly Peer[] {
+  return nodes.map((node) => ({ mac: getReturnMac(node.slice), tunnel: getVxlanEndpoint(node, isEncrypted) }));
 }

@@ -3,7 +3,8 @@ import type { Link, NeighbourEntry } from "../netlink/observed.ts";
 
 /** A remote address on a VXLAN, with its MAC address and the tunnel endpoint of its node. */
 export interface Peer {
-  readonly address: string;
+  /** Absent if the peer needs only forwarding entries. */
+  readonly address?: string;
   readonly mac: string;
   /** Absent if the peer needs only a neighbour entry, because an nftables rule selects the destination node. */
   readonly tunnel?: string;
@@ -58,7 +59,7 @@ export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links
 export function buildPeerTable(peers: readonly Peer[], links: PeerLinks): PeerTable {
   const tunnelEntries = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
   return {
-    neighbours: new Map(peers.map(({ address, mac }) => [address, mac])),
+    neighbours: new Map(peers.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const]))),
     tunnels: new Map(tunnelEntries),
     bridged: new Set(links.bridge === undefined ? [] : tunnelEntries.map(([mac]) => mac)),
   };

@@ -10,10 +10,11 @@ import { openBoundSocket, runInNamespace } from "../../overlay-net/io/kernel/ffi
 import { NetworkStack } from "../../overlay-net/io/kernel/network-stack.ts";
 import { runConnectionActions } from "../../overlay-net/io/mesh/connections.ts";
 import { PeerSocket } from "../../overlay-net/io/mesh/peer-socket.ts";
-import { getMeshMac } from "../../overlay-net/links/names.ts";
+import { getMeshMac, getReturnMac } from "../../overlay-net/links/names.ts";
 import { encodeLivenessProbe } from "../../overlay-net/mesh/peer-message.ts";
 import { buildHostRules } from "../../overlay-net/nft/host-rules.ts";
 import { buildRetryRules } from "../../overlay-net/nft/retry-rules.ts";
+import { buildReturnPathElements, buildReturnPathRules } from "../../overlay-net/nft/return-path-rules.ts";
 import { buildVipRules } from "../../overlay-net/nft/vip-rules.ts";
 
 /*
@@ -79,5 +80,26 @@ for (const [place, host, rules, rejectingRules] of [
   await runConnectionActions({ desired, actions: [{ do: "challenge", address: live }] }, new Map(), console.log);
   assert.match(String(await failure), /ECONNRESET/);
 }
+
+// An overlay's bridge, on which a veth pair stands in for the VXLAN. The remote task moves from node 2 to node 3.
+const overlaySetup = `
+  ip netns add task; ip link add br0 up type bridge
+  ip link add vx0 up master br0 type veth peer name eth1 netns peer
+  ip link add port up master br0 type veth peer name eth1 address 02:42:0a:00:01:02 netns task
+  ip -n task address add 10.0.1.2/24 dev eth1; ip -n peer address add 10.0.1.3/24 dev eth1
+  ip -n task link set eth1 up; ip -n peer link set eth1 up
+  ip -n task neighbour add 10.0.1.3 lladdr 02:42:0a:00:01:03 dev eth1`;
+await run(["sh", "-ec", overlaySetup]);
+createServer((socket) => socket.end()).listen({
+  fd: runInNamespace("/run/netns/task", () => openBoundSocket("stream", 80)),
+});
+for (const nodeIndex of [2, 3]) {
+  await stack.nft(buildReturnPathRules(1));
+  const request = `ip link set eth1 address ${getReturnMac(nodeIndex)}; : </dev/tcp/10.0.1.2/80`;
+  await run(["ip", "netns", "exec", "peer", "timeout", "20", "bash", "-ec", request]);
+}
+await stack.nft(
+  buildReturnPathElements({ id: asId("app"), name: "app", vni: 1, mtu: 1, remotes: [], services: [] }, []),
+);
 console.log(`all checks passed on Linux ${release()}`);
 process.exit();

@@ -44,6 +44,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "overlay-net/io/mesh/failed-backends.long.ts": [...kernelNeeds, "Debian mirror"],
   "overlay-net/io/nft/sandboxes.test.ts": kernelNeeds,
   "overlay-net/io/nft/vip-scripts.test.ts": kernelNeeds,
+  "overlay-net/io/overlay/return-path.long.ts": [...kernelNeeds, "Debian mirror"],
   "overlay-net/io/overlay/subnet-routes.test.ts": kernelNeeds,
   "test/cluster/recovery/full-disk.test.ts": ["root", "mount namespaces"],
   "test/cluster/security/cfssl.test.ts": ["cfssl"],

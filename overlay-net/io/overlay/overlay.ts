@@ -1,15 +1,17 @@
 import type { SelfItem } from "../../../model/task/assignment.ts";
-import type { RemoteEndpoint } from "../../desired-state.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { type Endpoint, planOverlayEndpoint } from "../../links/endpoint.ts";
 import { linkNames } from "../../links/names.ts";
-import { getOverlayPeers, overlayLinks, planOverlaySetup } from "../../links/overlay.ts";
+import { getOverlayPeers, getReturnPeers, overlayLinks, planOverlaySetup } from "../../links/overlay.ts";
 import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "../../links/peer-table.ts";
 import { buildNotrackRules } from "../../links/subnet-routes.ts";
 import type { AddressMapping, UplinkNetwork } from "../../links/uplink.ts";
+import { buildReturnPathElements, buildReturnPathRules } from "../../nft/return-path-rules.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "../host/namespace.ts";
 import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
 import type { VxlanSource } from "../host/vxlan-source.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
+import { applyIfSupported } from "../nft/optional-table.ts";
 import { SerialQueue } from "../serial-queue.ts";
 import { forwardingSysctls, Uplink, type UplinkOptions } from "./uplink.ts";
 
@@ -41,8 +43,9 @@ export class Overlay {
   /** The kernel state after the last successful change. Undefined if the state must be read from the kernel again. */
   #appliedSettings: string | undefined;
   #table: PeerTable | undefined;
-  /** The serialized list of remote tasks from which `#table` was built. */
+  /** The serialized tasks and nodes that were last applied. */
   #remotes: string | undefined;
+  #returnPath: { readonly nodeIndex: number; readonly isSupported: boolean } | undefined;
   /** The gateway addresses for which routing has already been enabled. */
   #routedGateways: string | undefined;
 
@@ -80,9 +83,9 @@ export class Overlay {
     });
   }
 
-  /** Sets the remote tasks that are reachable on this overlay. */
-  setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
-    return this.#queue.run(() => this.#setRemotes(remotes));
+  /** Sets the remote tasks and nodes that are reachable on this overlay. */
+  setRemotes(network: DesiredNetwork, desired: DesiredDataPlane): Promise<void> {
+    return this.#queue.run(() => this.#setRemotes(network, desired));
   }
 
   /**
@@ -161,13 +164,25 @@ export class Overlay {
     this.#appliedSettings = serializedSettings;
   }
 
-  async #setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
-    const serializedRemotes = JSON.stringify(remotes);
+  async #setRemotes(network: DesiredNetwork, { self, peers: nodes }: DesiredDataPlane): Promise<void> {
+    const nodeStates = nodes.map(({ slice, dataPathAddress, isDown }) => [slice, dataPathAddress, isDown]);
+    const serializedRemotes = JSON.stringify([network.remotes, network.locals, nodeStates]);
     if (this.#table !== undefined && this.#remotes === serializedRemotes) return;
-    const peers = getOverlayPeers(remotes);
+    const peers = [...getOverlayPeers(network.remotes), ...getReturnPeers(network, nodes)];
     const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
     this.#table = undefined; // The kernel state is unknown until the change has succeeded.
-    await this.#getStack().change(change);
+    const stack = this.#getStack();
+    await stack.change(change);
+    const nodeIndex = self.slice;
+    if (this.#returnPath?.nodeIndex !== nodeIndex)
+      this.#returnPath = { nodeIndex, isSupported: await applyIfSupported(stack, buildReturnPathRules(nodeIndex)) };
+    // A repair with unchanged assignments must keep the learned addresses.
+    if (this.#returnPath.isSupported && this.#remotes !== serializedRemotes) {
+      await stack.nft(buildReturnPathElements(network, nodes)).catch((error: unknown) => {
+        this.#returnPath = undefined; // Another process may have deleted the table.
+        throw error;
+      });
+    }
     this.#table = buildPeerTable(peers, overlayLinks);
     this.#remotes = serializedRemotes;
   }
@@ -187,6 +202,8 @@ export class Overlay {
     await this.#stack?.close();
     this.#uplink = undefined;
     this.#stack = undefined;
+    this.#remotes = undefined;
+    this.#returnPath = undefined;
   }
 
   #clearCache(): void {

@@ -16,6 +16,7 @@ import { Namespace } from "./namespace.ts";
  */
 
 export type NodeIndex = TaskIndex | 3;
+type Edit = (item: AssignmentItem) => AssignmentItem | readonly AssignmentItem[];
 type TaskIndex = 1 | 2;
 const indices = [1, 2] as const;
 export const clientAddress = { 4: "10.99.9.2", 6: "fd99:9::2" } as const;
@@ -80,9 +81,9 @@ export class NamespaceCluster {
     await this.#apply(index);
   }
 
-  /** Applies the standard assignments on all nodes, with `edit` applied to each item. */
-  async assign(edit?: (item: AssignmentItem) => AssignmentItem): Promise<void> {
-    await Promise.all(this.#nodes.map((index) => this.#apply(index, edit)));
+  /** Applies the standard assignments on the nodes, with `edit` applied to each item. */
+  async assign(edit?: Edit, nodes = this.#nodes): Promise<void> {
+    await Promise.all(nodes.map((index) => this.#apply(index, edit)));
   }
 
   async killNode(index: NodeIndex): Promise<void> {
@@ -143,22 +144,27 @@ export class NamespaceCluster {
     await Promise.all(links);
   }
 
-  async #apply(index: NodeIndex, edit = (item: AssignmentItem) => item): Promise<void> {
+  async #apply(index: NodeIndex, edit: Edit = (item) => item): Promise<void> {
     const peers = this.#nodes.map((slice): PeerItem => {
       const standard = { nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `10.99.${slice}.2` };
       return { kind: "peer", ...standard, ...this.#options.peers?.[slice] };
     });
     const { error } =
-      (await this.#agents.get(index)?.send({ kind: "apply", items: buildAssignments(index, peers).map(edit) })) ?? {};
+      (await this.#agents.get(index)?.send({ kind: "apply", items: buildAssignments(index, peers).flatMap(edit) })) ??
+      {};
     if (error !== undefined) throw new Error(`node ${index}: ${error}`);
   }
 
   async #startTask(index: TaskIndex): Promise<void> {
-    const [task, address, address6] = [
-      this.at[`task${index}`],
-      `10.0.1.1${index}/24`,
-      `fd60::${(10 + index).toString(16)}/64`,
-    ];
+    const task = this.at[`task${index}`];
+    await this.attach(index, task, 10 + index, { "skein.mesh-address": getMeshAddress(index) });
+    await task.sh("ip route add default via 10.0.1.1; ip route add default via fd60::1");
+    await task.serve([process.execPath, "-e", this.#options.server ?? echoServer]);
+  }
+
+  /** Connects a namespace to the overlay at 10.0.1.`host`. Without options it has no egress, as on an internal network. */
+  async attach(index: NodeIndex, task: Namespace, host: number, options: object = {}): Promise<void> {
+    const [address, address6] = [`10.0.1.${host}/24`, `fd60::${host.toString(16)}/64`];
     const network = {
       Options: { "com.docker.network.generic": { "skein.network": networkId, "skein.vni": "4097" } },
       IPv4Data: [{ Pool: "10.0.1.0/24", Gateway: "10.0.1.1/24" }],
@@ -166,13 +172,11 @@ export class NamespaceCluster {
     };
     const endpoint = {
       Interface: { Address: address, AddressIPv6: address6 },
-      Options: { "skein.mesh-address": getMeshAddress(index) },
+      Options: options,
     };
-    await this.#join(index, task, { id: "app", network, endpoint });
+    await this.#join(index, task, { id: host === 10 + index ? "app" : `app${host}`, network, endpoint });
     await task.sh(`
-      ip address add ${address} dev eth0; ip address add ${address6} dev eth0 nodad
-      ip route add default via 10.0.1.1; ip route add default via fd60::1`);
-    await task.serve([process.execPath, "-e", this.#options.server ?? echoServer]);
+      ip address add ${address} dev eth0; ip address add ${address6} dev eth0 nodad`);
   }
 
   async #startGatewayTask(): Promise<void> {
