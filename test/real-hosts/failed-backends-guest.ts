@@ -95,7 +95,9 @@ createServer((socket) => socket.end()).listen({
 });
 for (const nodeIndex of [2, 3]) {
   await stack.nft(buildReturnPathRules(1));
-  const request = `ip link set eth1 address ${getReturnMac(nodeIndex)}; : </dev/tcp/10.0.1.2/80`;
+  const request = `
+    ip link set eth1 address ${getReturnMac(nodeIndex)}; ip neighbour replace 10.0.1.2 lladdr 02:42:0a:00:01:02 dev eth1
+    : </dev/tcp/10.0.1.2/80`;
   await run(["ip", "netns", "exec", "peer", "timeout", "20", "bash", "-ec", request]);
 }
 await stack.nft(
