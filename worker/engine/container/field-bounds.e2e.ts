@@ -19,7 +19,9 @@ afterEach(() => engine.remove(name));
 afterAll(() => engine.close());
 
 test.each(acceptedCases)("the engine accepts $what", async (field) => {
-  await expect(run(field)).resolves.toBeUndefined();
+  // The engine validates a memory limit at creation. Debian 13's runc itself needs more than the smallest valid limit.
+  const hasMemoryLimit = (parseCase(field).TaskTemplate.Resources?.Limits?.MemoryBytes ?? 0) > 0;
+  await expect(hasMemoryLimit ? create(field) : run(field)).resolves.toBeUndefined();
 });
 
 // Debian's Docker Engine 28.5 panics on an empty group name, and closes the connection without a response.
@@ -33,8 +35,12 @@ test.each(safeRejectedCases)("the engine rejects $what", async (field) => {
   expect(rejection).toSatisfy((error) => isEngineError(error, "refused"));
 });
 
-async function run(field: BoundCase): Promise<void> {
+async function create(field: BoundCase): Promise<void> {
   const networking = { attachments: [], dns: [] };
   await engine.create({ name, labels: {}, spec: parseCase(field).TaskTemplate, networking, files: [] });
+}
+
+async function run(field: BoundCase): Promise<void> {
+  await create(field);
   await engine.start(name);
 }
