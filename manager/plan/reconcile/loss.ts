@@ -13,7 +13,6 @@ import type { DisruptionBudget } from "./disruption-budget.ts";
 import { getReplacementTime, isNodeRetained } from "./down-node.ts";
 import { getEvacuationTime, yieldsToReplacement } from "./evacuation.ts";
 import { isBlockedByUnkillableTask } from "./handover.ts";
-import { isOutdated } from "./outdated.ts";
 
 /** The context for evaluating and repairing a slot. */
 export interface ReconcileContext {
@@ -85,8 +84,8 @@ function getLossReason(
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (satisfiesConstraints(constraints, node)) return undefined;
   // An update can remove a constraint without replacing the task. The task's own spec then still contains the old
-  // constraint, but the task may stay on its node.
-  return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
+  // constraint, but the task may stay on its node until a rolling update replaces it.
+  return satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node) ? undefined : "unfit";
 }
 
 /** Whether the task can no longer reach an encrypted network, because its node has stopped supporting encryption. */
