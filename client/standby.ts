@@ -43,7 +43,8 @@ export function describeFailover(status: StandbyStatus): string {
     Copy.MissedRestoreAt === undefined
       ? ""
       : ` The copy is from before the restore at ${Copy.MissedRestoreAt}, so the failover undoes that restore.`;
-  return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.${restore}`;
+  const caution = `If ${Source.Hostname} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
+  return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}`;
 }
 
 /** Accepts a loss of data only if `status`, which the user has seen, announced that loss. */

@@ -109,13 +109,18 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     if (copy !== undefined && isSourceLost(view, source)) {
       const lostAt = view.node(source.from)?.status.downSince ?? now;
       const loss = `a failover loses the writes of the ${formatAge(lostAt - copy.capturedAt + 1_000)} before the failure`;
+      // The task keeps its traffic if only the node's skeind, engine or link to the leader has failed.
+      const caution =
+        view.node(source.from)?.status.state === "down"
+          ? `; if ${getNodeName(view, source.from)} is still powered on, the task may be accepting writes that a failover would also lose, so repair the node instead`
+          : "";
       return [
         {
           id: `failover/${id}/${source.slot}`,
           level: "error",
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
-          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${formatRestoreNote(copy)}${isBlocked ? `; ${error}` : ""}`,
+          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${formatRestoreNote(copy)}${caution}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt,
           command: `skein service failover ${spec.Name}${slotFlag}`,
         },

@@ -246,13 +246,13 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     const view = assertPresent(world.node("m1").node.appliedRows(), "the cluster state");
     expect(findProblems(view, Date.now())).toContainEqual(
       expect.objectContaining({
-        cause: expect.stringMatching(/loses the writes of the \d+s before the failure/),
+        cause: expect.stringMatching(/loses the writes of the \d+s before the failure; if w2 is still powered on/),
         command: "skein service failover db",
       }),
     );
     const refused = await cli("service", "failover", "db");
     expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("--yes") });
-    expect(refused.stdout).toMatch(/standby copy on w1 is from .* later writes will be lost/);
+    expect(refused.stdout).toMatch(/standby copy on w1 is from .* later writes will be lost.* may be accepting writes/);
     expect((await world.request("POST", "/skein/v1/services/db/failover")).body.message).toContain("confirm the loss");
   });
 
