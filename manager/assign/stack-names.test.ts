@@ -77,7 +77,7 @@ test("does not fall back to another stack while the service has no task", () => 
 
 test("does not fall back to another stack when the service shares no network with the client", () => {
   create("prod_db", ["back"]);
-  expect([resolve("db"), resolve("tasks.db")]).toEqual([undefined, undefined]);
+  for (const name of ["db", "tasks.db", "db.shared", "tasks.db.shared"]) expect(resolve(name)).toBeUndefined();
 });
 
 test("reserves the name of a service that is in the file, but is not deployed", () => {

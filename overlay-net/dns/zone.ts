@@ -69,9 +69,17 @@ export function lookUpAddresses(
   if (scope !== undefined) {
     const stackNetworks = visibleNetworks.map((network) => getStackNetwork(network, scope.stack));
     const addresses = lookUpInNetworks(stackNetworks, zone.tasks.get(client), name, family);
-    if (addresses !== undefined || scope.names.includes(name.replace(/^tasks\./, ""))) return addresses;
+    if (addresses !== undefined || isReserved(name, scope.names, visibleNetworks)) return addresses;
   }
   return lookUpInNetworks(visibleNetworks, zone.tasks.get(client), name, family);
+}
+
+/** A reserved name also covers the forms `tasks.NAME` and `NAME.NETWORK`. */
+function isReserved(queryName: string, reserved: readonly string[], networks: readonly NetworkNames[]): boolean {
+  const name = queryName.replace(/^tasks\./, "");
+  return ["", ...networks.map((network) => `.${network.name.toLowerCase()}`)].some(
+    (suffix) => name.endsWith(suffix) && reserved.includes(name.slice(0, name.length - suffix.length)),
+  );
 }
 
 function getStackNetwork(network: NetworkNames, stack: string): NetworkNames {

@@ -177,8 +177,8 @@ function mayBelongToOtherStack(caller: Caller, name: string): boolean {
 }
 
 /** Whether the name could hide an external host, or a name of the form NAME.NETWORK, from the tasks of other stacks. */
-function isForeignDomain(caller: Caller, name: string): boolean {
-  return /\.\d*[^\d.]/.test(name) && findStackByPrefix(caller, name) === undefined;
+function isForeignDomain(stack: string, name: string): boolean {
+  return /\.\d*[^\d.]/.test(name) && !name.startsWith(`${stack}_`);
 }
 
 /** Throws if an alias or the hostname would take over the DNS name of another stack's service. */
@@ -188,22 +188,25 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
     ...(candidate?.TaskTemplate.Networks ?? []),
   ];
   const stack = spec.Labels[stackLabel] ?? "";
-  const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
-  // Some names are always allowed. One is the service's short name from the compose file, which `stack deploy` adds as
-  // an alias. The current aliases and hostname of an existing service are allowed too.
-  const allowedAliases = new Set([
-    spec.Name.slice(stack.length + 1),
-    ...getAttachments(before).flatMap(({ Aliases = [] }) => Aliases),
-    previousHostname,
-  ]);
+  const hostname = getSampleHostname(spec);
+  // DNS names are case-insensitive.
+  const hiddenNames = new Set(
+    [...all.services()]
+      .filter(({ id, removedAt }) => removedAt === undefined && visible.service(id) === undefined)
+      .map((service) => service.spec.Name.toLowerCase()),
+  );
   for (const { Target, Aliases = [] } of getAttachments(spec)) {
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
+    // Some names are always allowed. One is the service's short name from the compose file, which `stack deploy` adds as
+    // an alias. The names that the service already has on this network are allowed too.
+    const previous = getAttachments(before).find((attachment) => [Target, network?.id].includes(attachment.Target));
+    const previousHostname = before && previous && getSampleHostname(before);
+    const allowedAliases = new Set([spec.Name.slice(stack.length + 1), ...(previous?.Aliases ?? []), previousHostname]);
     const isShared = network?.spec.Labels[stackLabel] === undefined;
     const isDenied = (alias: string): boolean => {
-      const isForeign = mayBelongToOtherStack(caller, alias) || isForeignDomain(caller, alias);
+      const isForeign = mayBelongToOtherStack(caller, alias) || isForeignDomain(stack, alias);
       if (isShared && !allowedAliases.has(alias) && isForeign) return true;
-      const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
-      return other !== undefined && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
+      return hiddenNames.has(alias.toLowerCase()) && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
     };
     if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
       const fix = `use a hostname that begins with "${stack}_", and use only templates such as {{.Task.Slot}}`;

@@ -123,9 +123,21 @@ withDocker("lists each reason of a denial in the audit log, and merges only equa
   expect([countOf("/etc"), countOf("SYS_ADMIN")]).toEqual([[2], [1]]);
 });
 
-withDocker.each(["--network name=proxy,alias=api.example.com", "--network proxy --hostname vault.proxy"])(
-  "denies a domain name on a shared network: %s",
-  async (flags) => {
-    expect((await createService(flags)).stderr).toContain("permission to use the DNS name");
-  },
-);
+withDocker.each([
+  "--network name=proxy,alias=api.example.com",
+  "--network proxy --hostname vault.proxy",
+  "--network name=proxy,alias=shop.example.com",
+  "--name shop_BANK_VAULT --network name=proxy,alias=BANK_VAULT",
+])("denies a foreign name on a shared network: %s", async (flags) => {
+  expect((await createService(flags)).stderr).toContain("permission to use the DNS name");
+});
+
+withDocker("denies taking a domain name from the stack's own network to a shared network", async () => {
+  await asAdmin("network create -d overlay --label com.docker.stack.namespace=shop shop_private");
+  const created = await createService("--name shop_mail --network name=shop_private,alias=mail.example.com");
+  expect(created.exitCode, created.stderr).toBe(0);
+  const update = "service update -d --network-add name=proxy,alias=mail.example.com shop_mail";
+  expect((await asDeployer(update)).stderr).toContain("permission to use the DNS name mail.example.com");
+  await asAdmin(update);
+  expect(await asDeployer("service update -d --env-add A=1 shop_mail")).toMatchObject({ exitCode: 0 });
+});
