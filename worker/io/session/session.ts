@@ -307,9 +307,8 @@ export class Session {
     if (this.#currentAttempt !== undefined && attempts.includes(this.#currentAttempt)) this.#currentAttempt = undefined;
   }
 
-  #cancelOtherAttempts(attempt: SessionAttempt): void {
-    const otherAttempts = [...this.#attempts.values()].filter((other) => other !== attempt);
-    this.#cancelAttempts(otherAttempts, `${attempt.address} is the leader`);
+  #listOtherAttempts(attempt: SessionAttempt): readonly SessionAttempt[] {
+    return [...this.#attempts.values()].filter((other) => other !== attempt);
   }
 
   #createListener(attempt: () => SessionAttempt, reader: AssignmentReader): LeaderListener {
@@ -322,7 +321,11 @@ export class Session {
       onLeaderSuspect: () => this.#wake(),
       // A relayed attempt would reach the same leader and replace the session, which would interrupt its channels.
       onLeaderRecovered: () => {
-        this.#cancelOtherAttempts(attempt());
+        // A direct attempt continues, because it may already have replaced the session.
+        const relayed = this.#listOtherAttempts(attempt()).filter(
+          ({ address }) => parseManagerAddress(address).relay !== undefined,
+        );
+        this.#cancelAttempts(relayed, "the leader is responding again");
         this.#wake();
       },
       onAssignments: (part) => {
@@ -348,7 +351,7 @@ export class Session {
       this.#onSuspensionReported();
       return;
     }
-    this.#cancelOtherAttempts(attempt);
+    this.#cancelAttempts(this.#listOtherAttempts(attempt), `${address} is the leader`);
     this.#currentAttempt = attempt;
     this.#reader = reader;
     this.#search.markConnected(performance.now());
