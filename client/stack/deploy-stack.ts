@@ -11,6 +11,7 @@ import { applyStack, type DeployRequest } from "./apply.ts";
 import { listStackServices } from "./deploy-services.ts";
 import { reportAuthProblems, requireUnusedForAuth } from "./forward-auth.ts";
 import { checkExternalNetworks } from "./networks.ts";
+import { mayShareNetwork } from "./origin-query.ts";
 import { pruneObjects } from "./prune.ts";
 import { removeIfExists } from "./remove.ts";
 import { stopPredecessors, withHandoverDependencies } from "./route-handover.ts";
@@ -35,6 +36,7 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const existing = options.prune === true ? await listStackServices(api, stack) : [];
   const orphans = findOrphanedServices(existing, request);
   await requireUnusedForAuth(api, request, orphans);
+  warnAboutReservedNames(context, request, orphans);
   const { servingOrphans, predecessors, otherOrphans } = planRemovals(request, existing, orphans);
   await stopPredecessors(context, predecessors);
   await removeServices(context, otherOrphans);
@@ -53,6 +55,18 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   if (exitCode === 0) for (const line of formatStackUrls(stack, request.compose)) terminal.printLine(line);
   return exitCode;
+}
+
+function warnAboutReservedNames(
+  { terminal }: ClientContext,
+  { stack, compose }: StackRequest,
+  orphans: readonly Service[],
+): void {
+  if (orphans.length === 0 || !mayShareNetwork(compose)) return;
+  const names = orphans.map(({ Spec }) => Spec.Name.replace(`${stack}_`, "")).join(", ");
+  terminal.warn(
+    `warning: the DNS names of the removed services (${names}) stay reserved for stack ${stack}: if a service has moved to another stack, connect to STACK_SERVICE instead\n`,
+  );
 }
 
 interface Removals {

@@ -7,12 +7,9 @@ const listLengthMax = 4000;
  * Returns the query parameters from which the managers record a service's `ComposeOrigin`. Labels would change the spec
  * of every existing service, and older managers ignore unknown parameters.
  */
-export function getOriginQuery(
-  { services = {}, networks = {} }: Compose,
-  key: string,
-): Readonly<Record<string, string>> {
+export function getOriginQuery(compose: Compose, key: string): Readonly<Record<string, string>> {
+  const { services = {} } = compose;
   const labels = Object.keys(services[key]?.deploy?.labels ?? {}).filter((label) => label.startsWith("skein."));
-  const mayShareNetwork = Object.values(networks).some((network) => network?.external || network?.name !== undefined);
   const names = Object.entries(services).flatMap(([name, service]) => [
     name,
     ...(service.hostname === undefined ? [] : [service.hostname]),
@@ -20,8 +17,12 @@ export function getOriginQuery(
   ]);
   return {
     ...(labels.length > 0 && { deployLabels: formatList(labels) }),
-    ...(mayShareNetwork && { stackNames: formatList(names) }),
+    ...(mayShareNetwork(compose) && { stackNames: formatList(names) }),
   };
+}
+
+export function mayShareNetwork({ networks = {} }: Compose): boolean {
+  return Object.values(networks).some((network) => network?.external || network?.name !== undefined);
 }
 
 /** If the list is cut, the managers keep an unlisted label, and reserve an unlisted name once its service exists. */

@@ -34,7 +34,10 @@ export function record<Definition extends Fields>(
     for (const [key, item] of getMappingEntries(value, location)) {
       const itemLocation = childLocation(location, key);
       const parser = fields[key];
-      if (key.startsWith("x-") && parser === undefined) continue;
+      if (key.startsWith("x-") && parser === undefined) {
+        warnAboutStraySkeinKey(key, itemLocation);
+        continue;
+      }
       options.onKey?.(key, itemLocation);
       const read = attempt(itemLocation, () =>
         parser === undefined
@@ -46,6 +49,12 @@ export function record<Definition extends Fields>(
     // The cast is safe, because each value was produced by its field's parser.
     return result as ParsedRecord<Definition>;
   };
+}
+
+/** Extension keys are ignored, so a misplaced or misspelled `x-skein` would silently remove routes and backups. */
+function warnAboutStraySkeinKey(key: string, location: SourceLocation): void {
+  if (location.path[0] !== "services" || findClosestWord(key.slice("x-".length), ["skein"]) === undefined) return;
+  warn(location, "ignored, so the service gets none of these settings: write x-skein directly under the service");
 }
 
 /** Parses a mapping from names to values of one type. */

@@ -20,7 +20,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 export interface DeployedSpec {
   readonly spec: ServiceSpec;
   readonly warnings: readonly string[];
-  /** Absent if the spec does not come from a compose file. */
+  /** Absent if the request does not change this field of the service. */
   readonly composeFile?: ComposeOrigin;
 }
 
@@ -34,7 +34,7 @@ export function keepExtensionLabels(
   const isNetworkId = (target: string): boolean =>
     view.network(asId(target)) !== undefined ||
     service?.spec.TaskTemplate.Networks?.some(({ Target }) => Target === target) === true;
-  if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [] };
+  if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [], ...(service && adoptAddedLabels(service, spec)) };
   const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
   const names = getReservedNames(call, service);
   const declared = listDeclaredLabels(call, spec);
@@ -55,6 +55,28 @@ export function keepExtensionLabels(
     throw invalid(`${getErrorMessage(error)}: ${warning}`);
   }
   return { spec: merged, warnings: [warning], composeFile };
+}
+
+/**
+ * Counts a label from `service update` as an extension label if its feature is configured under `x-skein`. Otherwise, a
+ * deploy would keep a route, but remove the allow list that was added to it.
+ */
+function adoptAddedLabels(
+  { composeFile, spec: before }: ConfiguredService,
+  spec: ServiceSpec,
+): Pick<DeployedSpec, "composeFile"> {
+  const features = new Set(composeFile?.extensionLabels.map(getFeature));
+  const added = listSettings(spec).filter(
+    (label) => before.Labels[label] === undefined && features.has(getFeature(label)),
+  );
+  if (composeFile === undefined || added.length === 0) return {};
+  return {
+    composeFile: { ...composeFile, extensionLabels: [...new Set([...composeFile.extensionLabels, ...added])].sort() },
+  };
+}
+
+function getFeature(label: string): string | undefined {
+  return label.split(".")[1];
 }
 
 const reservedNamesMax = 500;
@@ -81,7 +103,6 @@ function listDeclaredLabels(call: Call, spec: ServiceSpec): readonly string[] | 
 function listOmittedLabels(service: ConfiguredService, spec: ServiceSpec): readonly string[] {
   const labels = new Set(listRevisions(service).flatMap((revision) => listSettings(revision.spec)));
   // Older managers did not record the origin. Assume `x-skein`, unless the spec has other labels of the same feature.
-  const getFeature = (label: string): string | undefined => label.split(".")[1];
   const features = new Set(listSettings(spec).map(getFeature));
   return [...labels]
     .filter((label) => spec.Labels[label] === undefined)

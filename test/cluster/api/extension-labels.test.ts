@@ -83,6 +83,13 @@ describe.runIf(existsSync(docker))("docker stack deploy", () => {
     expect(await readSettings()).toEqual(labels);
   });
 
+  test("keeps a label that was added to a feature from x-skein", async () => {
+    await deploy("skein", { "x-skein": { restart: { "max-delay": "1m" } } });
+    await run("docker", `service update -d --label-add skein.restart.stable-after=2m ${stack}_web`);
+    await deploy("docker", {});
+    expect(await readSettings()).toEqual({ "skein.restart.max-delay": "1m", "skein.restart.stable-after": "2m" });
+  });
+
   test("does not restore a setting that was removed with --label-rm", async () => {
     await deploy("skein", extension);
     await run("docker", `service update -d --label-rm skein.lost-after ${stack}_web`);
@@ -103,4 +110,24 @@ describe.runIf(existsSync(docker))("docker stack deploy", () => {
     await expect(conflicting).rejects.toThrow(/cannot be combined.*use skein stack deploy/);
     expect(await readSettings()).toEqual(labels);
   });
+});
+
+test.each([{ deploy: extension }, { "x-skien": extension["x-skein"] }])(
+  "warns about the stray key in %j",
+  async (web) => {
+    expect(await deploy("skein", web)).toContain("write x-skein directly under the service");
+  },
+);
+
+test("warns that the name of a pruned service stays reserved on a shared network", async () => {
+  const service = { image: "busybox" };
+  const deployServices = (services: object) => {
+    writeFileSync(
+      `${cluster.directory}/compose.yml`,
+      JSON.stringify({ services, networks: { default: { name: "shared" } } }),
+    );
+    return run("skein", `stack deploy --detach --prune --resolve-image never -c compose.yml ${stack}`);
+  };
+  expect((await deployServices({ web: service, db: service })).stderr).not.toContain("reserved");
+  expect((await deployServices({ web: service })).stderr).toContain("(db) stay reserved");
 });
