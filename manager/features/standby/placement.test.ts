@@ -260,7 +260,9 @@ test("makes a refresh due after a restore, and warns until the copy has the rest
   cluster.setStatus("w1", "ready");
   cluster.refresh({ attemptedAt: cluster.leader.now, capturedAt: cluster.leader.now });
   cluster.setStatus("w1", "down");
-  expect(describe()).toMatch(/later writes will be lost\.$/);
+  expect(describe()).toMatch(
+    /later writes will be lost\. If w1 is down but powered on, the task may be accepting writes/,
+  );
 });
 
 test("warns that a failover undoes a recovery when the new node fails before its first refresh", () => {

@@ -120,7 +120,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
           level: "error",
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
-          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${formatRestoreNote(copy)}${caution}${isBlocked ? `; ${error}` : ""}`,
+          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${caution}${formatRestoreNote(copy)}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt,
           command: `skein service failover ${spec.Name}${slotFlag}`,
         },
