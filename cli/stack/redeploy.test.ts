@@ -248,3 +248,13 @@ describe("after an update of 2 replicas has failed", () => {
     await expect(run("skein", "service", "scale", "shop_web=2")).rejects.toThrow("paused");
   });
 });
+
+test("reserves the DNS names of pruned services, but not of inactive profiles", async () => {
+  const [service, networks] = [{ image: "app:1" }, { default: { name: "shared" } }];
+  const getNames = (name: string) => cluster.world.state.serviceByName(name)?.composeFile?.names?.toSorted();
+  await deploy("skein", { services: { web: service, db: service }, networks });
+  await deploy("skein", { services: { app: service, debug: { ...service, profiles: ["x"] } }, networks }, "--prune");
+  expect(getNames("shop_app")).toEqual(["app", "db", "web"]);
+  await deploy("skein", { services: { app: service, worker: service }, networks });
+  expect(getNames("shop_worker")).toEqual(["app", "db", "web", "worker"]);
+});

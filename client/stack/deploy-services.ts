@@ -45,6 +45,8 @@ export interface DeployProgress {
 export interface Deployment {
   readonly stack: string;
   readonly compose: Compose;
+  /** The keys of pruned services. Their DNS names stay reserved for the stack. */
+  readonly prunedKeys?: readonly string[];
   readonly secrets: StoredVersions;
   readonly configs: StoredVersions;
   readonly progress: DeployProgress;
@@ -203,11 +205,11 @@ async function deployService(
   context: ClientContext,
   before: Service | undefined,
   spec: ServiceSpec,
-  { stack, compose, options, builtImages, getRegistryAuth, progress: { hasWaited } }: Deployment,
+  { stack, compose, prunedKeys, options, builtImages, getRegistryAuth, progress: { hasWaited } }: Deployment,
 ): Promise<WaitTarget> {
   const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
-  const originQuery = getOriginQuery(compose, spec.Name.slice(stack.length + 1));
+  const originQuery = getOriginQuery(compose, spec.Name.slice(stack.length + 1), prunedKeys);
   const update = { stack, spec, auth, resolve, hasWaited, builtImages, originQuery };
   if (before !== undefined) return updateService(context, before, update);
   try {

@@ -36,12 +36,13 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const existing = options.prune === true ? await listStackServices(api, stack) : [];
   const orphans = findOrphanedServices(existing, request);
   await requireUnusedForAuth(api, request, orphans);
-  warnAboutReservedNames(context, request, orphans);
+  const orphanKeys = orphans.map(({ Spec }) => Spec.Name.replace(`${stack}_`, ""));
+  warnAboutReservedNames(context, request, orphanKeys);
   const { servingOrphans, predecessors, otherOrphans } = planRemovals(request, existing, orphans);
   await stopPredecessors(context, predecessors);
   await removeServices(context, otherOrphans);
   await checkExternalNetworks(api, plan);
-  const waitTargets = await applyStack(context, request);
+  const waitTargets = await applyStack(context, { ...request, prunedKeys: orphanKeys });
   if (waitTargets === undefined) return 1;
   await removeServices(context, predecessors);
   const waitOptions = { ...options, ...(options.prune === true && { interruptHint: pruneInterruptHint }) };
@@ -60,10 +61,10 @@ export async function deployStack(context: ClientContext, request: StackRequest)
 function warnAboutReservedNames(
   { terminal }: ClientContext,
   { stack, compose }: StackRequest,
-  orphans: readonly Service[],
+  keys: readonly string[],
 ): void {
-  if (orphans.length === 0 || !mayShareNetwork(compose)) return;
-  const names = orphans.map(({ Spec }) => Spec.Name.replace(`${stack}_`, "")).join(", ");
+  if (keys.length === 0 || !mayShareNetwork(compose)) return;
+  const names = keys.join(", ");
   terminal.warn(
     `warning: the DNS names of the removed services (${names}) stay reserved for stack ${stack}: if a service has moved to another stack, connect to STACK_SERVICE instead\n`,
   );

@@ -7,7 +7,11 @@ const listLengthMax = 4000;
  * Returns the query parameters from which the managers record a service's `ComposeOrigin`. Labels would change the spec
  * of every existing service, and older managers ignore unknown parameters.
  */
-export function getOriginQuery(compose: Compose, key: string): Readonly<Record<string, string>> {
+export function getOriginQuery(
+  compose: Compose,
+  key: string,
+  prunedKeys: readonly string[] = [],
+): Readonly<Record<string, string>> {
   const { services = {} } = compose;
   const labels = Object.keys(services[key]?.deploy?.labels ?? {}).filter((label) => label.startsWith("skein."));
   const names = Object.entries(services).flatMap(([name, service]) => [
@@ -17,7 +21,7 @@ export function getOriginQuery(compose: Compose, key: string): Readonly<Record<s
   ]);
   return {
     ...(labels.length > 0 && { deployLabels: formatList(labels) }),
-    ...(mayShareNetwork(compose) && { stackNames: formatList(names) }),
+    ...(mayShareNetwork(compose) && { stackNames: formatList([...names, ...prunedKeys]) }),
   };
 }
 

@@ -1,13 +1,14 @@
 import { getErrorMessage, invalid } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { skeinLabelPrefix } from "../../../model/labels/registry.ts";
 import { stoppedLabel } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { type ComposeOrigin, isComposeSpec } from "../../../model/service/compose-origin.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
-import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Call } from "../call.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
@@ -36,7 +37,7 @@ export function keepExtensionLabels(
     service?.spec.TaskTemplate.Networks?.some(({ Target }) => Target === target) === true;
   if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [], ...(service && adoptAddedLabels(service, spec)) };
   const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
-  const names = getReservedNames(call, service);
+  const names = getReservedNames(call, service === undefined ? listSiblings(view, spec) : [service]);
   const declared = listDeclaredLabels(call, spec);
   if (declared !== undefined) {
     const extensionLabels = [...declared, ...omitted].sort();
@@ -79,14 +80,21 @@ function getFeature(label: string): string | undefined {
   return label.split(".")[1];
 }
 
+function listSiblings(view: View, { Labels }: ServiceSpec): readonly Service[] {
+  return [...view.services()].filter(
+    ({ spec, removedAt }) => removedAt === undefined && spec.Labels?.[stackLabel] === Labels[stackLabel],
+  );
+}
+
 const reservedNamesMax = 500;
 
 /**
  * Keeps the names of earlier files too. If a user renames `db` and forgets one of its clients, that client must fail,
  * instead of using another stack's database.
  */
-function getReservedNames(call: Call, service: ConfiguredService | undefined): Pick<ComposeOrigin, "names"> {
-  const names = new Set([...(call.query.get("stackNames")?.split(",") ?? []), ...(service?.composeFile?.names ?? [])]);
+function getReservedNames(call: Call, services: readonly Service[]): Pick<ComposeOrigin, "names"> {
+  const earlier = services.flatMap(({ composeFile }) => composeFile?.names ?? []);
+  const names = new Set([...(call.query.get("stackNames")?.split(",") ?? []), ...earlier]);
   return names.size === 0 ? {} : { names: [...names].slice(0, reservedNamesMax) };
 }
 
