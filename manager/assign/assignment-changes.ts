@@ -22,7 +22,7 @@ import type { FaultGuard } from "./fault-guard.ts";
 import type { FeatureAssignments, RowChange } from "./feature-assignments.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
-import { getIngressPorts, getPublishOptions } from "./shared-items.ts";
+import { getIngressPorts, getPublishOptions, hasNetwork } from "./shared-items.ts";
 import { findStackNameReaders } from "./stack-names.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
@@ -148,6 +148,10 @@ export class AssignmentChanges {
     if (row?.isAbandoned !== before?.isAbandoned) {
       this.peers.add(task.nodeId);
       this.hasUrgentPeer = true;
+    }
+    if (hasNetwork(row) !== hasNetwork(before) || (hasNetwork(row) && row?.nodeId !== before?.nodeId)) {
+      const node = this.#view.node(task.nodeId);
+      if (node !== undefined && isDownOrLocked(node)) this.peers.add(node.id);
     }
     const isUnchanged =
       row !== undefined && before !== undefined && this.#guard.make(row, () => hasSameAssignment(row, before));

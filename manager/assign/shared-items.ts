@@ -34,6 +34,8 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = getPeerEncryption(peer);
   const fenced = listFencedAddresses(view, peer.id);
+  // The flag is sent to every node, but only tasks on a network need it.
+  const isDown = isDownOrLocked(peer) && view.tasksOfNode(peer.id).some(hasNetwork);
   const pathMtu = getPathMtu(peer);
   const sourceAddresses = getNatSourceAddresses(peer);
   return {
@@ -47,9 +49,14 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
     // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
     // manager certificate but is no longer a Raft member.
     ...(peer.manager !== undefined && { isManager: true }),
-    ...(isDownOrLocked(peer) && { isDown: true }),
+    ...(isDown && { isDown }),
     ...(fenced.length > 0 && { fenced }),
   };
+}
+
+/** Also accepts a corrupt row without attachments, which must not keep the node's address from its peers. */
+export function hasNetwork(task: Task | undefined): boolean {
+  return (task?.attachments?.length ?? 0) > 0;
 }
 
 /** Builds the assignment that describes a network. It is sent to the nodes that run a task on that network. */

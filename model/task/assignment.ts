@@ -144,7 +144,7 @@ export interface PeerItem {
   /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
   readonly sourceAddresses?: readonly string[];
   readonly isManager?: true;
-  /** Set if the node is down, so that its assignments may be outdated. Older versions ignore this field. */
+  /** Set if the node is down and has tasks on a network, whose peers may be outdated. Older versions ignore this field. */
   readonly isDown?: true;
   /**
    * The addresses of the node's tasks that a failover has abandoned, and that may still run. Every node rejects traffic
