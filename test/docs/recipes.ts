@@ -81,7 +81,7 @@ export const recipes: readonly Recipe[] = [
     before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
   },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
-  { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
+  { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(skein service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
   // Canary updates.
