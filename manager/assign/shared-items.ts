@@ -105,17 +105,31 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress);
   const starting = toNamedTasks([...tasks.filter(isAwaitingPorts), ...listUnconfirmedMembers(service, tasks)]);
+  const restrictedNames = listRestrictedNames(service, networkId, tasks);
   return {
     kind: "service",
     networkId,
     serviceId: service.id,
     names,
     ...(stack !== undefined && { stack }),
+    ...(restrictedNames.length > 0 && { restrictedNames }),
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
     backends: toNamedTasks(selectBackends(tasks)),
     ...(starting.length > 0 && { starting }),
   };
+}
+
+function listRestrictedNames(
+  { restrictedNames = [] }: Service,
+  networkId: NetworkId,
+  tasks: readonly Task[],
+): NonNullable<ServiceItem["restrictedNames"]> {
+  const expand = (name: string): readonly string[] =>
+    name.includes("{{") ? [...new Set(tasks.flatMap((task) => getContainerDnsNames(task).slice(1)))].sort() : [name];
+  return restrictedNames
+    .filter(({ network }) => network === networkId)
+    .flatMap(({ name, since }) => expand(name).map((expanded) => [expanded.toLowerCase(), since] as const));
 }
 
 function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {

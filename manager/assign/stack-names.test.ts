@@ -28,20 +28,26 @@ beforeEach(() => {
   create("staging_db", ["shared"]);
 });
 
-function create(Name: string, networks: string[], { composeFile = undefined, Hostname = "", ...rest } = {}): void {
-  const [stack, key] = Name.split("_");
+function create(
+  Name: string,
+  networks: string[],
+  { composeFile = undefined, Hostname = "", Env = [], isLimited = false, ...rest } = {},
+) {
+  const [stack, key] = Name.split(/_(.*)/);
   const TaskTemplate = {
-    ContainerSpec: { Image: "busybox", Hostname },
+    ContainerSpec: { Image: "busybox", Hostname, Env },
     Networks: networks.map((Target) => ({ Target, Aliases: [key] })),
     Placement: { Constraints: [`node.hostname==${key === "web" ? "m1" : "w1"}`] },
   };
   const Labels = { "com.docker.stack.namespace": stack };
-  script.world.mustRun({
+  const { results } = script.world.mustRun({
     kind: "createService",
+    ...(isLimited && { caller: { name: "ci", role: "deploy", stacks: [stack] } }),
     composeFile,
     spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }),
   });
   script.run("work");
+  return results[0].warnings;
 }
 
 function getAssignments() {
@@ -108,4 +114,45 @@ test("keeps the engine from resolving the stack's names on a shared network", ()
   const task = [...assignments.values()].find(({ kind }) => kind === "task");
   const [{ links }] = getContainerNetworking(task, assignments).attachments;
   expect(links.map((link) => link.split(":")[1])).toEqual(expect.arrayContaining(["db", "tasks.db", "pg1", "pg2"]));
+});
+
+test.each(["shared", "front"])("a limited user does not take a name from a later service on network %s", (network) => {
+  create("staging_redis", ["shared"], { isLimited: true });
+  expect(resolve("redis")).toEqual([getVirtualIp("staging_redis")]);
+  create("infra_redis", [network]);
+  expect(resolve("redis")).toEqual([getVirtualIp("infra_redis")]);
+  expect(resolve("tasks.redis")).toEqual(resolve("tasks.infra_redis"));
+  expect(resolve("staging_redis")).toEqual([getVirtualIp("staging_redis")]);
+});
+
+test("a limited user does not take a name that another limited user added first", () => {
+  create("infra_redis", ["shared"], { isLimited: true });
+  script.run("wait 1000");
+  create("staging_redis", ["shared"], { isLimited: true });
+  create("staging_cache", ["shared"], { isLimited: true, Hostname: "redis" });
+  expect(resolve("redis")).toEqual([getVirtualIp("infra_redis")]);
+});
+
+test("a limited user does not take the full name of a later service", () => {
+  create("staging_infra_cache", ["shared"], { isLimited: true });
+  create("infra_cache", ["shared"], { isLimited: true });
+  expect(resolve("infra_cache")).toEqual([getVirtualIp("infra_cache")]);
+});
+
+test.each([
+  ["URL=postgres://app:secret@db/shop", 1],
+  ["PGHOST=db", 1],
+  ["SERVERS=a:1,db:5432", 1],
+  ["DRIVER=db", 0],
+  ["URL=db://db:secret@staging_db:5432/db", 0],
+])("%s causes %i warnings about another stack's short name, for the client and for a new server", (variable, count) => {
+  const composeFile = { extensionLabels: [], names: ["api"] };
+  const expected = (server) => Array(count).fill(expect.stringMatching(`prod_api connects to "db".* ${server} `));
+  expect(create("prod_api", ["shared"], { Env: [variable], composeFile })).toEqual(expected("staging_db"));
+  expect(create("test_db", ["shared"])).toEqual(expected("test_db"));
+});
+
+test("does not warn about a name that the client's file defines", () => {
+  const composeFile = { extensionLabels: [], names: ["api", "db"] };
+  expect(create("prod_api", ["shared"], { Env: ["PGHOST=db"], composeFile })).toEqual([]);
 });

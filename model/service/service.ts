@@ -96,6 +96,7 @@ export interface Service {
   readonly follow?: FollowState;
   /** Absent if the service was never deployed from a compose file, or only by an older manager. */
   readonly composeFile?: ComposeOrigin;
+  readonly restrictedNames?: readonly RestrictedName[];
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */
@@ -170,4 +171,15 @@ export function isJob({ Mode }: Pick<ServiceSpec, "Mode">): boolean {
 export function isUpdatePaused({ updateStatus }: Pick<Service, "updateStatus">): boolean {
   if (updateStatus?.hold !== undefined) return false;
   return updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused";
+}
+
+/**
+ * An alias or hostname that was added by a user who is limited to stacks. Other stacks resolve it to this service only
+ * if no other service has the name from an unrestricted user, or has had it for longer.
+ */
+export interface RestrictedName {
+  readonly network: string;
+  /** As written in the spec, so a hostname can contain templates. */
+  readonly name: string;
+  readonly since: Instant;
 }

@@ -200,6 +200,8 @@ export interface ServiceItem {
   readonly stack?: string;
   /** The service's name and its aliases on this network, lower case. */
   readonly names: readonly string[];
+  /** The service's and its tasks' names that are a `RestrictedName`, lower case, each with its `since`. */
+  readonly restrictedNames?: readonly (readonly [string, number])[];
   /** Without a prefix length. Absent in dnsrr endpoint mode, where the names resolve directly to the backends. */
   readonly virtualIp?: string;
   /** Connections from one client address always reach the same backend. */

@@ -31,7 +31,19 @@ export function getStackLinks(task: TaskItem, network: NetworkItem, assignments:
   const scope = self?.kind === "self" ? getStackScope(task, self) : undefined;
   if (scope === undefined || !isSharedNetwork(network, scope.stack, assignments)) return [];
   const target = `resolved-by-skein-within-the-stack-of-task-${task.id}`;
-  return scope.names.flatMap((name) => [`${target}:${name}`, `${target}:tasks.${name}`]);
+  const names = new Set([...scope.names, ...listVisibleAliases(task, assignments)]);
+  return [...names].flatMap((name) => [`${target}:${name}`, `${target}:tasks.${name}`]);
+}
+
+/** The task may also use a short name of another stack, which a third stack's hostname must not take either. */
+function listVisibleAliases({ attachments }: TaskItem, assignments: Assignments): readonly string[] {
+  return [...assignments.values()]
+    .flatMap((item) =>
+      item.kind === "service" && attachments.some(({ networkId }) => networkId === item.networkId)
+        ? item.names.slice(1)
+        : [],
+    )
+    .filter((name) => /^[\w.-]+$/.test(name));
 }
 
 function isSharedNetwork({ id, labels }: NetworkItem, stack: string, assignments: Assignments): boolean {

@@ -23,6 +23,8 @@ interface NetworkNames {
   readonly name: string;
   /** Maps each lower-case name to its addresses. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
+  /** Maps each name to the strongest claim on it. */
+  readonly claims?: ReadonlyMap<string, Claim>;
   /** Maps each address to its fully qualified name, for reverse lookups. */
   readonly pointers: ReadonlyMap<string, string>;
   /** On a dual-stack network, the same names with their IPv6 addresses. */
@@ -31,6 +33,17 @@ interface NetworkNames {
   readonly source?: DesiredNetwork;
   /** The names of each stack's services on this network. An entry is built for the stack's first query. */
   readonly byStack?: Map<string, NetworkNames>;
+}
+
+/** `since` is 0 unless the name is a `RestrictedName`. The lowest value wins. */
+interface Claim {
+  readonly since: number;
+  readonly stack: string | undefined;
+}
+
+/** The services of one stack can always share a name. */
+function yieldsTo(claim: Claim | undefined, other: Claim | undefined): boolean {
+  return claim !== undefined && other !== undefined && claim.since > other.since && claim.stack !== other.stack;
 }
 
 export function buildZone({ self, tasks, networks }: DesiredDataPlane, previous?: Zone): Zone {
@@ -106,10 +119,12 @@ function lookUpInNetworks(
   };
   // Docker also resolves the NAME.NETWORK form.
   const networksMatchingSuffix = visibleNetworks.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
-  const candidates = [
+  const holders = [
     ...visibleNetworks.map((network) => ({ network, key: name })),
     ...networksMatchingSuffix.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
+  const claims = holders.map(({ network, key }) => network.claims?.get(key));
+  const candidates = holders.filter((_, index) => !claims.some((other) => yieldsTo(claims[index], other)));
   // Take the IPv4 and IPv6 addresses from the same network, because the name may refer to a different service on
   // another network. If the service on one network has no running tasks, use the service of the same name on another
   // network, as Docker does.
@@ -144,26 +159,47 @@ function buildDualStackNames(network: DesiredNetwork): NetworkNames {
 }
 
 function buildNames({ name, services }: DesiredNetwork): NetworkNames {
-  const records = new Map<string, Set<string>>();
-  const pointers = new Map<string, string>();
+  const addresses = new Map<string, Set<string>>();
+  const claims = new Map<string, Claim>();
   // Services may share an alias, and tasks may share a hostname. A shared name resolves to the addresses of all these
   // services or tasks.
-  const add = (key: string, values: readonly string[]): void => {
-    const addresses = records.get(key.toLowerCase()) ?? new Set();
-    for (const value of values) addresses.add(value);
-    records.set(key.toLowerCase(), addresses);
-  };
-  for (const service of services) {
-    const tasks = getStartedTasks(service);
-    const startedAddresses = tasks.map((task) => task.address);
-    for (const entry of service.names) {
-      add(entry, service.virtualIp === undefined ? startedAddresses : [service.virtualIp]);
-      add(`tasks.${entry}`, startedAddresses);
-    }
-    for (const task of tasks) for (const entry of task.names) add(entry, [task.address]);
-    for (const [address, entry] of getPointers(service)) pointers.set(address, `${entry}.${name}`);
+  for (const record of services.flatMap(listRecords).sort((left, right) => left.since - right.since)) {
+    if (yieldsTo(record, claims.get(record.key))) continue;
+    if (!claims.has(record.key)) claims.set(record.key, record);
+    const known = addresses.get(record.key) ?? new Set();
+    for (const value of record.values) known.add(value);
+    addresses.set(record.key, known);
   }
-  return { name, addresses: new Map([...records].map(([key, addresses]) => [key, [...addresses]])), pointers };
+  return {
+    name,
+    addresses: new Map([...addresses].map(([key, values]) => [key, [...values]])),
+    claims,
+    pointers: new Map(services.flatMap(getPointers).map(([address, entry]) => [address, `${entry}.${name}`])),
+  };
+}
+
+interface NameRecord extends Claim {
+  readonly key: string;
+  readonly values: readonly string[];
+}
+
+function listRecords(service: ServiceItem): readonly NameRecord[] {
+  const tasks = getStartedTasks(service);
+  const startedAddresses = tasks.map((task) => task.address);
+  const restrictedNames = new Map(service.restrictedNames);
+  const toRecord = (name: string, values: readonly string[], prefix = ""): NameRecord => ({
+    key: prefix + name.toLowerCase(),
+    values,
+    since: restrictedNames.get(name.toLowerCase()) ?? 0,
+    stack: service.stack,
+  });
+  return [
+    ...service.names.flatMap((name) => [
+      toRecord(name, service.virtualIp === undefined ? startedAddresses : [service.virtualIp]),
+      toRecord(name, startedAddresses, "tasks."),
+    ]),
+    ...tasks.flatMap(({ names, address }) => names.map((name) => toRecord(name, [address]))),
+  ];
 }
 
 function getStartedTasks({ backends, starting = [] }: ServiceItem): readonly NamedTask[] {

@@ -22,6 +22,7 @@ import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, removeService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
+import { checkSharedNames } from "../service/shared-names.ts";
 import { recordComposeOrigin } from "../service/stack.ts";
 import { restartService, stopService } from "../service/stop.ts";
 import type { CoreCommandTable } from "./definition.ts";
@@ -37,7 +38,8 @@ export const serviceCommands = {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
       recordComposeOrigin(draft, result.id, command.composeFile);
-      return result;
+      const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
+      return { ...result, warnings: [...result.warnings, ...warnings] };
     },
   },
   updateService: {
@@ -52,7 +54,7 @@ export const serviceCommands = {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
       recordComposeOrigin(draft, command.id, command.composeFile);
-      return result;
+      return { ...result, warnings: [...result.warnings, ...checkSharedNames(draft, command, context.now)] };
     },
   },
   removeService: {
