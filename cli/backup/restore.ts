@@ -6,7 +6,7 @@ import { optionalField } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
 import type { RunRequest, RunResponse, RunSummary } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
-import { confirm } from "../confirm.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
 import { backupFlags, startRuns, toRunRequest } from "./run.ts";
 import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
@@ -14,7 +14,7 @@ import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 const restoreFlags = {
   ...backupFlags,
   "dry-run": boolFlag("Show the selected backup, its age and the volumes that it replaces, without restoring it"),
-  yes: boolFlag("Do not prompt for confirmation", "y"),
+  yes: yesFlag,
   ...runFlags,
 };
 
@@ -79,11 +79,10 @@ async function restoreService(
   const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
   if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
   requireRestoreSource(request.From, plan.Backup.Service);
-  const needsConfirmation = terminal.isInteractive && process.stdin.isTTY && values.yes !== true;
   const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
-  if (needsConfirmation && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
+  await confirmDataLoss(context, { yes: values.yes });
   // Specify the backup ID and the node in the request, so that the restore matches the plan that was shown to the user.
   const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
