@@ -1,4 +1,4 @@
-import { createInterface } from "node:readline/promises";
+import { createInterface } from "node:readline";
 import { CliError } from "../client/error.ts";
 import type { Context } from "./command.ts";
 import { boolFlag } from "./flag.ts";
@@ -19,7 +19,7 @@ interface Confirmation {
  * standard input, and goes to standard error, so that piping the output does not skip or hide it.
  */
 export async function confirmDataLoss(
-  { terminal, signal }: Context,
+  context: Context,
   { yes, summary, unattendedError }: Confirmation,
 ): Promise<void> {
   if (yes === true) return;
@@ -27,11 +27,15 @@ export async function confirmDataLoss(
     if (unattendedError !== undefined) throw new CliError(unattendedError);
     return;
   }
-  if (summary !== undefined) terminal.warn(`${summary.trimEnd()}\n`);
-  const reader = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
-  const endOfInput = new Promise<string>((resolve) => reader.once("close", () => resolve("")));
-  // Ctrl-C aborts the signal, which rejects the prompt's promise.
-  const reply = await Promise.race([reader.question("Continue? [y/N] ", { signal }).catch(() => ""), endOfInput]);
+  if (summary !== undefined) context.terminal.warn(`${summary.trimEnd()}\n`);
+  if (!(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
+}
+
+export async function confirm({ terminal, signal }: Context): Promise<boolean> {
+  terminal.warn("Continue? [y/N] ");
+  // Ctrl-C and the end of input close the reader.
+  const reader = createInterface({ input: process.stdin, signal });
+  const reply = await new Promise<string>((resolve) => reader.once("line", resolve).once("close", () => resolve("")));
   reader.close();
-  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError("Canceled. Nothing was changed.");
+  return /^y(es)?$/i.test(reply.trim());
 }
