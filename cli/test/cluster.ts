@@ -67,7 +67,7 @@ export class Cluster {
   /** Starts all tasks and finishes all updates. */
   runTasks(): void {
     this.#autoStartsTasks = true;
-    for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
+    for (const line of ["work", "wait 5000", "work", "wait 55000", "work"]) this.#script.run(line);
   }
 
   /** Prevents tasks from starting until `runTasks` is called. */

@@ -3,10 +3,10 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
-import { getMonitorMs } from "../../../model/service/monitor-period.ts";
+import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { isAvailable, isLive, type Task } from "../../../model/task/task.ts";
+import { isLive, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { keepServingSpec, type UpdateOptions } from "./held-update.ts";
 
@@ -79,12 +79,13 @@ function isReplacingTasks({
 function isSafeToResume(draft: Draft, service: ConfiguredService, now: Instant): boolean {
   const { Mode, UpdateConfig } = service.spec;
   if (Mode?.Replicated?.Replicas === 0) return true;
-  const monitorMs = getMonitorMs(UpdateConfig);
   const tasks = listNewTasks(draft, service);
   const live = tasks.filter(isLive);
+  const getSlot = ({ slot, nodeId }: Task): unknown => (Mode?.Global === undefined ? slot : nodeId);
+  const slots = Map.groupBy(tasks, getSlot);
   // One stable task is not enough. During a rollback, it may have been running since before the update.
   if (live.length > 0)
-    return live.every((task) => isAvailable(task) && now - (task.status.runningAt ?? now) > monitorMs);
+    return live.every((task) => getStableAt(task, slots.get(getSlot(task)) ?? [], UpdateConfig) < now);
   // A one-shot service, as swarm-cronjob runs it, pauses its update by exiting with code 0.
   return !hasOldReplicas(draft, service) && tasks.some(({ status }) => status.state === "complete");
 }

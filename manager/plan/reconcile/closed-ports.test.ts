@@ -174,6 +174,7 @@ describe("the port of a task", () => {
     const fixture = new Fixture("replicas=2 order=start-first rollback.order=start-first onfail=rollback");
     fixture.run("update web image=web:2 skein.http.port=8080");
     fixture.reportNewest("running");
+    fixture.run("wait 5000");
     fixture.reportNewest("failed");
     expect(fixture.service.updateStatus?.state).toBe("rollback_started");
     expect(fixture.backendPorts.toSorted()).toEqual([3000, 8080]);

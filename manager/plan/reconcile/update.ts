@@ -1,10 +1,11 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { getMaximum } from "../../../base/collections.ts";
+import { getMaximum, omit } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
+import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
@@ -14,6 +15,7 @@ import {
   compareStates,
   exitedOnItsOwn,
   isAssigned,
+  isAvailable,
   isLive,
   isSuccessor,
   type Task,
@@ -32,6 +34,8 @@ import { getNextRestart } from "./backoff.ts";
 import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type UnreachableTask } from "./closed-ports.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
+import { findKeptReplica } from "./last-replica.ts";
+import { findLateCrash } from "./late-crash.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
 import { isUpdateTask } from "./update-tasks.ts";
@@ -64,6 +68,11 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
+  const crashed = findLateCrash(input.slots, input);
+  if (crashed !== undefined && service.updateStatus !== undefined) {
+    const status = omit(service.updateStatus, ["completedAt"]);
+    return { actions: [handleFailure(service, status, getUpdateConfig(service, status), crashed)], wakeAt: never };
+  }
   const dirty = steady.filter((slot) => needsUpdate(slot, input));
   const unreachable = listUnreachableTasks(input.slots, service, input.view);
   const running =
@@ -94,7 +103,8 @@ function advanceUpdate(
   const status = currentStatus ?? { state: "updating", startedAt: now, message };
   const config = getUpdateConfig(service, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status));
-  const failure = findFailure(config, input, { dirty, status });
+  const kept = findKeptReplica(input, config, { dirty, free });
+  const failure = findFailure(config, input, { dirty, status, keepsReplica: kept !== undefined });
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
   // Such a task keeps running and would block the update forever, so no failure action or ratio tolerates it.
   const overdue = unreachable.find(({ closed }) => closed.isOverdue === true);
@@ -109,11 +119,15 @@ function advanceUpdate(
     (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyCount);
   // Replace replicas that are already down first. Otherwise the update could stop the last replica that still serves.
   const { down = [], up = [] } = Object.groupBy(free, (slot) => (isDown(slot) ? "down" : "up"));
-  const candidateSteps = [...down, ...up].map((slot) => buildUpdateStep(slot, config, input));
+  // The slots after the kept replica have pending tasks, which must not overtake it and use up the parallelism.
+  const keptIndex = kept === undefined ? -1 : up.indexOf(kept.slot);
+  const candidateSteps = [...down, ...up.slice(0, keptIndex < 0 ? undefined : keptIndex)].map((slot) =>
+    buildUpdateStep(slot, config, input),
+  );
   const startedSteps = selectSteps(candidateSteps, remainingParallelism, input.disruptionBudget);
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
-    { actions: statusActions, wakeAt: never },
+    { actions: statusActions, wakeAt: kept?.until ?? never },
     ...startedSteps,
     ...candidateSteps.filter((step) => step.actions.length === 0),
     ...busyTasks.map((task) => ({ actions: [], wakeAt: getBusyUntil(task, config) })),
@@ -311,7 +325,11 @@ function getSettledTime({ status }: Task): Instant {
 function findFailure(
   config: UpdateConfig,
   { slots, service }: UpdateInput,
-  { dirty, status }: { readonly dirty: readonly Slot[]; readonly status: UpdateStatus },
+  {
+    dirty,
+    status,
+    keepsReplica,
+  }: { readonly dirty: readonly Slot[]; readonly status: UpdateStatus; readonly keepsReplica: boolean },
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const slotAttempts = slots.map((slot) => ({
@@ -332,6 +350,8 @@ function findFailure(
   });
   const left = new Set(dirty);
   const count = slotAttempts.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
+  // Every other slot has failed, so the kept replica would wait forever.
+  if (keepsReplica && failures.length === count - 1) return failures.at(-1);
   return failures.length / Math.max(1, count) > (config.MaxFailureRatio ?? 0) ? failures.at(-1) : undefined;
 }
 
@@ -383,7 +403,16 @@ function completeUpdate(
       compareStates(task.status.state, "running") < 0,
   );
   if (hasOutdatedTasks || hasStartingTasks) return noActions;
-  const dueAt = Math.max(0, getMaximum(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
+  const dueAt = getMaximum([
+    0,
+    ...created.map((task) => getSettledTime(task) + getMonitorMs(config)),
+    // A resumed update must not complete between two crashes of the crash loop that paused it.
+    ...slots.flatMap(({ wanted, tasks }) =>
+      wanted
+        .filter((task) => isAvailable(task) && isUpdateTask(task, service, status))
+        .map((task) => getStableAt(task, tasks, config)),
+    ),
+  ]);
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";
   const done: UpdateStatus = {

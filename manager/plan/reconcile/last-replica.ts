@@ -1,0 +1,57 @@
+import type { Instant } from "../../../base/clock.ts";
+import { getMinimum } from "../../../base/collections.ts";
+import { getStableAt } from "../../../model/service/crash-loop.ts";
+import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
+import type { Slot } from "../index/slot.ts";
+import type { ReconcileContext } from "./loss.ts";
+import { isOutdated } from "./outdated.ts";
+
+type Input = Pick<ReconcileContext, "service" | "view" | "now"> & { readonly slots: readonly Slot[] };
+
+export interface KeptReplica {
+  readonly slot: Slot;
+  /** The time at which the first new task passes the monitor period. `never` if no new task is running. */
+  readonly until: Instant;
+}
+
+/**
+ * Returns the old replica that an update keeps until a new task has passed the monitor period. `dirty` lists the slots
+ * that still have to be updated, and `free` the subset that could be updated now.
+ */
+export function findKeptReplica(
+  input: Input,
+  config: UpdateConfig,
+  { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
+): KeptReplica | undefined {
+  const { service, slots, view, now } = input;
+  // A rollback has no good replica to keep.
+  if (service.updateStatus?.state === "rollback_started" || replacesAllRegardless(config)) return undefined;
+  const serving = dirty.filter(({ wanted }) => wanted.some(isAvailable));
+  const freeSlots = new Set(free);
+  const slot = serving.find((candidate) => !freeSlots.has(candidate)) ?? serving.at(-1);
+  if (slot === undefined || !slots.some((other) => other !== slot && canTestSpec(other, input))) return undefined;
+  // A task that a placement change has left alone already runs the same container.
+  const getPassedAt = (task: Task, tasks: readonly Task[]): Instant =>
+    task.specVersion !== service.specVersion && isAvailable(task) ? 0 : getStableAt(task, tasks, config);
+  const until = getMinimum(
+    slots.flatMap(({ wanted, tasks }) =>
+      wanted.filter((task) => !isOutdated(task, service, view)).map((task) => getPassedAt(task, tasks)),
+    ),
+  );
+  return until > now ? { slot, until } : undefined;
+}
+
+/** Whether the user has requested to replace all tasks at once, or however many of them fail. */
+function replacesAllRegardless({ Parallelism, FailureAction, MaxFailureRatio = 0 }: UpdateConfig): boolean {
+  return Parallelism === 0 || FailureAction === "continue" || MaxFailureRatio >= 1;
+}
+
+/** The update would wait forever for a replica that had no node before the update, or whose node is down. */
+function canTestSpec({ wanted }: Slot, { service }: Input): boolean {
+  return wanted.some(
+    (task) =>
+      task.away === undefined &&
+      (isAssigned(task) || (task.byUpdate === true && task.specVersion === service.specVersion)),
+  );
+}

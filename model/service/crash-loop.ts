@@ -1,0 +1,80 @@
+import { type Instant, never } from "../../base/clock.ts";
+import { times } from "../../base/limit.ts";
+import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
+import { getRequestedService } from "../release/hold.ts";
+import { isStartFailure } from "../task/start-failure.ts";
+import { compareByAge, isAvailable, type Task } from "../task/task.ts";
+import { getMonitorMs } from "./monitor-period.ts";
+import type { Service } from "./service.ts";
+import type { UpdateConfig } from "./spec.ts";
+
+/* Detects a new version that survives the default monitor period, and then keeps crashing. */
+
+const crashWatchMs = 120_000;
+const minCrashes = 2;
+
+/** Whether a crash loop would still trigger the failure action of the service's last update. */
+export function isUnderCrashWatch(service: Service, now: Instant): boolean {
+  const { spec, updateStatus: status, specVersion, previousSpecVersion = specVersion } = service;
+  if (!watchesCrashes(spec.UpdateConfig) || previousSpecVersion === specVersion) return false;
+  if (status?.state === "updating") return true;
+  return (
+    status?.state === "completed" && now <= (status.completedAt ?? 0) + crashWatchMs && !wouldRemountVolume(service)
+  );
+}
+
+/**
+ * Once an update has completed, the volumes that it has unmounted may have outdated data. Authorization also assumes
+ * that they are out of the service's reach (see `listReachableVolumes`).
+ */
+function wouldRemountVolume(service: Service): boolean {
+  const { spec, previousSpec } = getRequestedService(service);
+  if (spec.UpdateConfig?.FailureAction !== "rollback" || previousSpec === undefined) return false;
+  const mounted = getNodeVolumeSources(spec.TaskTemplate);
+  return getNodeVolumeSources(previousSpec.TaskTemplate).some((source) => !mounted.includes(source));
+}
+
+/** The docker CLI sends the default period with every `--update-*` flag, so that value also counts as not set. */
+function watchesCrashes(config: UpdateConfig = {}): boolean {
+  return getMonitorMs(config) === times.updateMonitorMs && config.FailureAction !== "continue";
+}
+
+/** Whether the task has crashed soon after its start, like the previous task of its slot. */
+export function isRepeatedCrash(task: Task, slotTasks: readonly Task[]): boolean {
+  if (!isEarlyCrash(task)) return false;
+  const previous = findPreviousTask(task, slotTasks);
+  // The first attempt may follow a crash of the old version, so without task history it takes one more crash.
+  return previous === undefined ? (task.restart?.attempt ?? 0) >= minCrashes : isEarlyCrash(previous);
+}
+
+/**
+ * Returns the time at which a running task has passed the monitor period, or `never` if the task is not running. In a
+ * crash loop, the task must run twice as long as the previous task did.
+ */
+export function getStableAt(task: Task, slotTasks: readonly Task[], config: UpdateConfig | undefined): Instant {
+  if (!isAvailable(task)) return never;
+  const previous = watchesCrashes(config) ? findPreviousTask(task, slotTasks) : undefined;
+  const loopMs = previous !== undefined && isRepeatedCrash(previous, slotTasks) ? 2 * getUptimeMs(previous) : 0;
+  const { runningAt, timestamp } = task.status;
+  return (runningAt ?? timestamp) + Math.max(getMonitorMs(config), Math.min(loopMs, crashWatchMs));
+}
+
+/** Returns the task that this task has restarted, if it had the same spec and is still in the task history. */
+function findPreviousTask(task: Task, slotTasks: readonly Task[]): Task | undefined {
+  if (task.restart === undefined) return undefined;
+  return slotTasks
+    .filter((other) => other.specVersion === task.specVersion && compareByAge(other, task) < 0)
+    .sort(compareByAge)
+    .at(-1);
+}
+
+/** A failed start, or an exit while the node was down, may be the node's fault. */
+function isEarlyCrash(task: Task): boolean {
+  const hasCrashed = task.status.state === "failed" && !isStartFailure(task) && task.away === undefined;
+  return hasCrashed && getUptimeMs(task) <= crashWatchMs;
+}
+
+/** Returns how long a terminated task was running. */
+function getUptimeMs({ status: { timestamp, runningAt = timestamp } }: Task): number {
+  return timestamp - runningAt;
+}
