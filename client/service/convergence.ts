@@ -24,6 +24,8 @@ export interface ReplicaStatus {
 export interface Crash {
   readonly taskId: string;
   readonly error: string;
+  /** The node could not create the container. */
+  readonly isRejected?: true;
 }
 
 type ConvergenceStatus =
@@ -258,8 +260,11 @@ function findCrash(tasks: readonly Task[]): Pick<ReplicaStatus, "crash"> {
   const task = tasks.find(({ Status }) => terminalStates.includes(Status.State));
   if (task === undefined) return {};
   const { State, Err } = task.Status;
-  const hasCrashed = State === "failed" || (State === "complete" && task.JobIteration === undefined);
-  return hasCrashed ? { crash: { taskId: task.ID, error: Err || "the task exited with code 0" } } : {};
+  const isRejected = State === "rejected";
+  const hasCrashed = isRejected || State === "failed" || (State === "complete" && task.JobIteration === undefined);
+  return hasCrashed
+    ? { crash: { taskId: task.ID, error: Err || "the task exited with code 0", ...(isRejected && { isRejected }) } }
+    : {};
 }
 
 function isReady({ DesiredState, Status }: Task): boolean {

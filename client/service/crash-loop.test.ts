@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Convergence } from "./convergence.ts";
+import { type Convergence, computeConvergence } from "./convergence.ts";
 import { CrashLoopDetector } from "./crash-loop.ts";
 
 /** The seconds at which a task exits, with the default restart backoff. */
@@ -44,4 +44,14 @@ test("starts the minute when the database is up, even if the database crashed at
 
 test("does not count a long restart delay as further crashes", () => {
   expect(findGiveUpTime((second) => [createView("app", "working", second < 100 ? 1 : 2)])).toBeUndefined();
+});
+
+test("gives up after 15 seconds when the tasks are rejected", () => {
+  const service = { Spec: { Name: "app", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} } };
+  const getViews = (second: number) => {
+    const ID = String(exitTimes.findLast((time) => time <= second));
+    const tasks = second === 0 ? [] : [{ ID, Slot: 1, Status: { State: "rejected", Err: "no such path" } }];
+    return [computeConvergence({ target: { id: "app" }, service, tasks, nodes: [] })];
+  };
+  expect(findGiveUpTime(getViews)).toBe(16);
 });

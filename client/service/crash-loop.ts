@@ -3,11 +3,14 @@ import type { Convergence } from "./convergence.ts";
 const minCrashes = 3;
 /** How long a replica must keep crashing after all other services have started. */
 const graceMs = 60_000;
+/** A rejected task has no application that waits for a database, but its registry may have a brief outage. */
+const rejectedGraceMs = 15_000;
 
 interface CrashHistory {
   readonly taskIds: Set<string>;
   readonly firstAt: number;
   lastAt: number;
+  isRejected?: boolean;
 }
 
 /**
@@ -34,6 +37,7 @@ export class CrashLoopDetector {
       if (crash === undefined) continue;
       const history = this.#crashes.get(replica) ?? { taskIds: new Set(), firstAt: now, lastAt: now };
       if (!history.taskIds.has(crash.taskId)) history.lastAt = now;
+      history.isRejected = crash.isRejected === true;
       history.taskIds.add(crash.taskId);
       this.#crashes.set(replica, history);
     }
@@ -45,7 +49,10 @@ export class CrashLoopDetector {
     const othersStartedAt = Math.max(
       ...views.filter((other) => other !== view).map((other) => this.#getStartTime(other)),
     );
-    return histories.some(({ firstAt, lastAt }) => lastAt - Math.max(firstAt, othersStartedAt) >= graceMs);
+    return histories.some(
+      ({ firstAt, lastAt, isRejected }) =>
+        lastAt - Math.max(firstAt, othersStartedAt) >= (isRejected ? rejectedGraceMs : graceMs),
+    );
   }
 
   /** Returns Infinity while the service is starting. A service that keeps crashing too does not delay the decision. */
