@@ -5,6 +5,5 @@ const label: typeof clusterNameLabel = "skein.name";
 
 /** Sets the cluster's name in the swarm's labels. An empty name removes the label. */
 export function withClusterName(labels: Labels | null, name: string): Labels {
-  const { [label]: _previous, ...others } = labels ?? {};
-  return name === "" ? others : { ...others, [label]: name };
+  return { ...labels, [label]: name };
 }

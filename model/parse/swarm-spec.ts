@@ -24,8 +24,8 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
   // value must not block updates of other settings.
   const nameError = displayName === before?.Labels[clusterNameLabel] ? undefined : findClusterNameError(displayName);
   if (nameError !== undefined) throw invalid(`invalid label ${clusterNameLabel}: ${nameError}`);
-  const archiveSize = spec.Labels[logArchiveSizeLabel];
-  const isNewSize = archiveSize !== undefined && archiveSize !== before?.Labels[logArchiveSizeLabel];
+  const archiveSize = spec.Labels[logArchiveSizeLabel] ?? "";
+  const isNewSize = archiveSize !== "" && archiveSize !== before?.Labels[logArchiveSizeLabel];
   if (isNewSize && parseLogArchiveSize(spec.Labels) === undefined)
     throw invalid(`label ${logArchiveSizeLabel}: "${archiveSize}" is not a size such as 512m, or 0 to keep no logs`);
   validateCaConfig(spec.CAConfig, before?.CAConfig);

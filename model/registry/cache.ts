@@ -18,14 +18,10 @@ export function isImageCacheOn(labels: Labels | undefined): boolean {
   return labels?.[imageCacheLabel] !== "false";
 }
 
-/**
- * Returns the swarm's labels after an update. If the update omits `skein.image-cache`, the previous value is kept.
- * Throws INVALID if the value is not a boolean.
- */
-export function withImageCacheLabel(labels: Labels, before: Labels): Labels {
-  const value = labels[imageCacheLabel] ?? before[imageCacheLabel];
-  if (value === undefined) return labels;
-  if (value === "true" || value === "false") return { ...labels, [imageCacheLabel]: value };
+/** Throws INVALID if the value of `skein.image-cache` is not a boolean. */
+export function validateImageCacheLabel(labels: Labels): void {
+  const value = labels[imageCacheLabel];
+  if (value === undefined || value === "true" || value === "false") return;
   throw invalid(`Labels.${imageCacheLabel}: "${value}" must be "true" or "false"`);
 }
 

@@ -14,6 +14,7 @@ import { readJson } from "../http/body.ts";
 import { FailedLookups } from "../image/failed-lookups.ts";
 import { inspectDistribution, readErrorMessage, resolveTag } from "../image/resolve.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
+import { withPredefinedNetworkNames } from "../network/predefined-ids.ts";
 
 /** Routes that need the current digest of an image tag. This node's engine fetches the digest from the registry. */
 export function digestRoutes(): readonly LocalRoute[] {
@@ -29,7 +30,8 @@ export function digestRoutes(): readonly LocalRoute[] {
       method: "POST",
       path: "/services/:id/update",
       role: "deploy",
-      handle: (context, call) => updateService(context, call, failures),
+      handle: async (context, call) =>
+        updateService(context, await withPredefinedNetworkNames(context, call), failures),
     },
   ];
 }

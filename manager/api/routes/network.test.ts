@@ -351,3 +351,13 @@ describe("network prune", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 });
+
+test.each(["create", "web/update?version=1"])(
+  "accepts the listed ID of the host network in /services/%s",
+  async (path) => {
+    endpoint.manager.put("service", sample.service("web", sample.spec("web")));
+    const TaskTemplate = { ContainerSpec: { Image: "nginx" }, Networks: [{ Target: "d".repeat(64) }] };
+    await endpoint.post(`/services/${path}`, { Name: "web", TaskTemplate });
+    expect(endpoint.manager.commands).toMatchObject([{ spec: { TaskTemplate: { Networks: [{ Target: "host" }] } } }]);
+  },
+);

@@ -34,6 +34,7 @@ import {
   resolveNetwork,
   toSwarmNetwork,
 } from "../network/lookup.ts";
+import { withPredefinedNetworkNames } from "../network/predefined-ids.ts";
 import { pruneNetworks } from "../network/prune.ts";
 import { getNetworkStatus } from "../network/status.ts";
 import { getVerboseDetails } from "../network/verbose.ts";
@@ -65,6 +66,12 @@ export function localNetworkRoutes(clock: Clock): readonly LocalRoute[] {
     },
     { method: "GET", path: "/networks/:id", role: "view", handle: getLocalOrSwarmNetwork },
     { method: "DELETE", path: "/networks/:id", role: "deploy", handle: removeLocalOrSwarmNetwork },
+    {
+      method: "POST",
+      path: "/services/create",
+      role: "deploy",
+      handle: async (context, call) => context.cluster(await withPredefinedNetworkNames(context, call)),
+    },
     ...connectRoutes(),
   ];
 }

@@ -1,3 +1,5 @@
+import { clusterNameLabel } from "../../../model/cluster/name.ts";
+import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
@@ -67,7 +69,9 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
   const requested = parseSwarmSpec(readJson(call));
   validateSwarmSpec(requested, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(requested.CAConfig);
-  const spec = { ...requested, CAConfig: config };
+  // Older versions of the skein CLI, whose requests have an idempotency key, remove the name by omitting its label.
+  const Labels = { ...(hasIdempotencyKey(call) && { [clusterNameLabel]: "" }), ...requested.Labels };
+  const spec = { ...requested, Labels, CAConfig: config };
   const newTokens = {
     ...(shouldRotateWorkerToken && { worker: manager.mintToken() }),
     ...(shouldRotateManagerToken && { manager: manager.mintToken() }),

@@ -3,17 +3,18 @@ import type { NetworkId } from "../../../base/id.ts";
 import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
-import { withImageCacheLabel } from "../../../model/registry/cache.ts";
+import { validateImageCacheLabel } from "../../../model/registry/cache.ts";
 import { chooseMeshPool } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni } from "../../../overlay-net/ipam/vni.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster, requireCurrentVersion } from "../check.ts";
 import type { Context } from "../context.ts";
-import { updateEncryption, withEncryptionLabels } from "../network/encryption.ts";
+import { updateEncryption } from "../network/encryption.ts";
 import { applyRootChange } from "./ca-rotation.ts";
 import { withoutRevokedTokens } from "./join-token.ts";
 import { getLatestCertificateExpiry, joinNode, setManager } from "./node.ts";
+import { keepOmittedSettings } from "./settings.ts";
 import { getUpdatedUnlockKeys } from "./unlock-keys.ts";
 
 /**
@@ -23,13 +24,14 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   if (draft.cluster() !== undefined) throw new SkeinError("ALREADY_IN_SWARM", {});
   const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;
   const { unlockKey } = command;
+  validateImageCacheLabel(spec.Labels);
   const meta = newMeta(context.now);
   const hostNetworks = node.description?.networks ?? [];
   const meshPool = chooseMeshPool(hostNetworks);
   draft.put("cluster", {
     id: clusterId,
     meta,
-    spec: { ...spec, Labels: withImageCacheLabel(spec.Labels, {}) },
+    spec,
     rootCa,
     joinTokens,
     defaultAddressPool,
@@ -68,8 +70,8 @@ export function updateCluster(
   const olderCertificatesField = isExpiryShortened
     ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) }
     : {};
-  const Labels = withImageCacheLabel(command.spec.Labels, cluster.spec.Labels);
-  const spec = withEncryptionLabels({ ...command.spec, Labels }, cluster.spec);
+  const spec = { ...command.spec, Labels: keepOmittedSettings(command.spec.Labels, cluster.spec.Labels) };
+  validateImageCacheLabel(spec.Labels);
   const { markKey } = command;
   const changed = withoutRevokedTokens(
     {

@@ -59,16 +59,6 @@ export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "descrip
 }
 
 /**
- * Keeps the existing encryption labels if an update omits them. Some clients send no labels at all, and such an update
- * must not disable encryption.
- */
-export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmSpec {
-  const names: readonly string[] = Object.values(encryptionLabels);
-  const keptLabels = Object.entries(before.Labels).filter(([name]) => names.includes(name));
-  return { ...spec, Labels: { ...Object.fromEntries(keptLabels), ...spec.Labels } };
-}
-
-/**
  * Applies swarm-wide encryption to a new network's spec. Throws INVALID if all new networks must be encrypted and the
  * spec disables encryption.
  */

@@ -83,6 +83,7 @@ test("configures a container's network in the same way as a task's network", asy
       "skein.managed": "",
       "skein.attachment": place.taskId,
       "skein.ports": expect.stringContaining("8080"),
+      "skein.added-dns": expect.any(String),
     },
     HostConfig: {
       NetworkMode: "shop",
@@ -240,4 +241,13 @@ test.each([
   };
   await run({ Image: "busybox", HostConfig: { NetworkMode: network.Name } });
   expect(requests).toMatchObject([{ Networks: [{ Target }] }]);
+});
+
+test("shows the requested DNS settings and labels when the container is inspected", async () => {
+  const requested = { ...onShop.HostConfig, Dns: ["127.0.1.1"], DnsOptions: ["timeout:1"] };
+  await run({ ...onShop, HostConfig: requested });
+  const { Labels, HostConfig } = JSON.parse(endpoint.engine.bodies[0]);
+  endpoint.engine.replyTo = () => ({ status: 200, value: { Config: { Labels }, HostConfig } });
+  const { value } = await endpoint.get("/containers/box/json");
+  expect(value).toEqual({ Config: { Labels: onShop.Labels }, HostConfig: { ...requested, PublishAllPorts: false } });
 });

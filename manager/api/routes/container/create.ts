@@ -21,6 +21,7 @@ import { readJson } from "../../http/body.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, isDockerSwarmNetwork, isSwarmNetwork } from "../../network/lookup.ts";
 import { formatPortsLabel, parseBindings, portsLabel } from "../../standalone/port-bindings.ts";
+import { addedDnsLabel } from "../../standalone/requested-config.ts";
 
 /** Routes that create standalone containers, optionally on swarm networks, and exec sessions. */
 export function containerRoutes(): readonly LocalRoute[] {
@@ -174,6 +175,7 @@ async function createOnSwarm(
       // Always set this label, even to an empty value, to override the image's label. An image created by `docker
       // commit` inherits the ports label of the original container.
       [portsLabel]: ports ?? "",
+      [addedDnsLabel]: JSON.stringify({ Dns: dns, DnsOptions: dnsOptions }),
     },
     HostConfig: {
       ...host,

@@ -9,6 +9,7 @@ import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
 import { withRequestedEndpoints } from "../../standalone/endpoint-view.ts";
 import { parsePortFilter } from "../../standalone/port-filter.ts";
 import { withInspectedPorts, withListedPorts } from "../../standalone/port-view.ts";
+import { withRequestedConfig } from "../../standalone/requested-config.ts";
 
 /** Routes that return the engine's view of containers, with engine network IDs replaced by swarm network IDs. */
 export function containerViewRoutes(): readonly LocalRoute[] {
@@ -53,7 +54,9 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
   const response = await bufferResponse(engine.relay(call, url));
   const toRequestedView = (container: unknown): unknown =>
     withRequestedEndpoints(
-      withInspectedPorts(withInspectedImage(asObject(withoutSecretEnv(container))), node.hostPorts()),
+      withRequestedConfig(
+        withInspectedPorts(withInspectedImage(asObject(withoutSecretEnv(container))), node.hostPorts()),
+      ),
     );
   const hasSkeinFields = response.body.includes('"skein.');
   return withSwarmIds(
