@@ -18,6 +18,7 @@ import { compareCli } from "./overhead/cli.ts";
 import { compareCpuWithTasks, compareNewLeaders, measureMemoryWithFeatures } from "./overhead/resources.ts";
 import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
+import { compareStackDeploys, measureStackScaling } from "./stack-deploy.ts";
 import { swarmComparisons } from "./swarm-comparison.ts";
 import { throughput } from "./throughput.ts";
 import { timeToRunning } from "./time-to-running.ts";
@@ -52,6 +53,7 @@ const skeinBenchmarks: Benchmarks = [
   ["creates per second", createsPerSecond],
   ["reads per second", readsPerSecond],
   ["time to running", timeToRunning],
+  ["large stack", measureStackScaling],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
@@ -66,6 +68,7 @@ const comparisonBenchmarks: Benchmarks = [
   ["swarm: overhead: memory with all features", measureMemoryWithFeatures],
   ...swarmComparisons(rounds),
   ["swarm: CPU with 250 tasks", compareCpuWithTasks],
+  ["swarm: stack deploy", compareStackDeploys],
   ["swarm: throughput", throughput(rounds)],
   ["swarm: delivery", delivery(rounds, () => images)],
 ];

@@ -127,7 +127,7 @@ function listManagers(): readonly HostPlan[] {
   return skeinCluster.lab.nodes.filter(({ role }) => role === "manager");
 }
 
-function findPid(host: HostPlan, daemon: "agent" | "engine"): number {
+export function findPid(host: HostPlan, daemon: "agent" | "engine"): number {
   const found = findHostProcesses(readProcesses(), host)[daemon];
   if (found === undefined) throw new Error(`the ${daemon} on ${host.name} is not running`);
   return found.pid;
