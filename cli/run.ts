@@ -71,10 +71,16 @@ async function printCompletions(words: readonly string[], runtime: Runtime): Pro
   ]);
   // SSH must not prompt, and warnings must not appear in the command line.
   const terminal = { ...runtime.terminal, isStderrInteractive: false, warn: () => undefined };
-  const listNames = async (placeholder: string, globalArguments: readonly string[]): Promise<readonly string[]> => {
+  const listNames = async (
+    placeholder: string,
+    globalArguments: readonly string[],
+    stack?: string,
+  ): Promise<readonly string[]> => {
     try {
       const { values } = parseGlobalOptions(globalArguments);
-      return await withContext(values, { ...runtime, terminal }, (context) => names.listNames(context, placeholder));
+      return await withContext(values, { ...runtime, terminal }, (context) =>
+        names.listNames(context, placeholder, stack),
+      );
     } catch (error) {
       // An error message would disturb the command line. The command itself reports the error when it runs.
       if (error instanceof CliError) return [];

@@ -29,6 +29,7 @@ test.each([
   ["stack deploy --resolve-image=n", "words --resolve-image=never"],
   ["stack stop shop ", "words"],
   ["service logs -f w", "words web worker"],
+  ["stack logs shop ", "words web"],
   ["service rm web ", "words worker"],
   ["service scale we", "prefixes web="],
   ["service move web --to ", "words m1 w1"],

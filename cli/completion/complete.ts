@@ -13,10 +13,14 @@ interface Completion {
 export interface CompletionSources {
   readonly globalFlags: Flags;
   /** Lists the names for a placeholder such as SERVICE, from the daemon that `globalArguments` select. */
-  readonly listNames: (placeholder: string, globalArguments: readonly string[]) => Promise<readonly string[]>;
+  readonly listNames: (
+    placeholder: string,
+    globalArguments: readonly string[],
+    stack?: string,
+  ) => Promise<readonly string[]>;
 }
 
-type NameSource = (placeholder: string) => Promise<readonly string[]>;
+type NameSource = (placeholder: string, stack?: string) => Promise<readonly string[]>;
 
 const nothing: Completion = { mode: "words", candidates: [] };
 const files: Completion = { mode: "files", candidates: [] };
@@ -37,7 +41,8 @@ async function completeLine(
   const { globalFlags } = sources;
   const global = scanArguments(before, globalFlags, true);
   const globalArguments = before.slice(0, before.length - global.positionals.length);
-  const names: NameSource = (placeholder) => sources.listNames(placeholder, global.pendingFlag ? [] : globalArguments);
+  const names: NameSource = (placeholder, stack) =>
+    sources.listNames(placeholder, global.pendingFlag ? [] : globalArguments, stack);
   const globalFlag = await completeFlag(global, current, { flags: globalFlags, names });
   if (globalFlag !== undefined) return globalFlag;
   const rest = [...global.positionals];
@@ -125,8 +130,9 @@ async function completeArgument({ usage }: Command, given: readonly string[], na
   const alternatives = parameter.replaceAll(/[[\]().]|=.*/g, "").split("|");
   const lists = alternatives.map(async (text) => {
     // In "context use NAME", the command group says what the name refers to.
-    const placeholder = text === "NAME" ? (tokens[0] ?? "").toUpperCase() : text;
-    if (hasNames(placeholder)) return names(placeholder);
+    const isObjectOfGroup = text === "NAME" || (text === "URL" && tokens[0] === "route");
+    const placeholder = isObjectOfGroup ? (tokens[0] ?? "").toUpperCase() : text;
+    if (hasNames(placeholder)) return names(placeholder, given[parameters.indexOf("STACK")]);
     return /^[a-z]+$/.test(text) ? [text] : [];
   });
   const words = (await Promise.all(lists)).flat().filter((word) => !given.includes(word));

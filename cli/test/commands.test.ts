@@ -207,7 +207,7 @@ describe("errors", () => {
     expect(outcome.stderr).toContain(args);
   });
 
-  test("prints the daemon's error message unchanged", async () => {
+  test("prints the daemon's error message without the gRPC prefix", async () => {
     stub.state.errorResponse = {
       pattern: /POST \/services\/create/,
       status: 409,
@@ -216,7 +216,7 @@ describe("errors", () => {
     expect(await run(...create, "nginx")).toMatchObject({
       exitCode: 1,
       stdout: "",
-      stderr: "Error response from daemon: rpc error: code = AlreadyExists desc = x\n",
+      stderr: "Error response from daemon: x\n",
     });
   });
 

@@ -32,7 +32,10 @@ export class ApiError extends CliError {
   readonly status: number;
   readonly reason: string;
   constructor(status: number, reason: string) {
-    super(`Error response from daemon: ${indentContinuationLines(reason)}`);
+    // The API repeats SwarmKit's gRPC prefix for clients that match on it. It means nothing to a user.
+    super(
+      `Error response from daemon: ${indentContinuationLines(reason.replace(/^rpc error: code = \w+ desc = /, ""))}`,
+    );
     this.status = status;
     this.reason = reason;
   }

@@ -1,3 +1,4 @@
+import { fstatSync } from "node:fs";
 import { explainUnknownRoute } from "../../../client/compat/routes.ts";
 import { CliError } from "../../../client/error.ts";
 import { splitShellWords } from "../../../client/text/strings.ts";
@@ -43,6 +44,10 @@ export const run = command({
       if (tty && interactive && !process.stdin.isTTY) throw new CliError("the input device is not a TTY: omit -t");
       if (tty && !detach && !context.terminal.isInteractive)
         throw new CliError("the output is not a terminal, and a TTY would alter it: omit -t");
+      if (!interactive && hasRedirectedInput())
+        context.terminal.warn(
+          "warning: standard input is not passed to the command: add -i, or redirect it from /dev/null\n",
+        );
       const id = await create(context, name, {
         Args: args,
         Env: values.env.flatMap((entry) => resolveVariable(context, entry)),
@@ -61,6 +66,12 @@ export const run = command({
     }
   },
 });
+
+/** Does not read the input, because it may belong to a surrounding shell loop. */
+function hasRedirectedInput(): boolean {
+  const input = fstatSync(0);
+  return input.isFIFO() || (input.isFile() && input.size > 0);
+}
 
 async function create({ api }: Context, service: string, body: RunRequest): Promise<string> {
   try {
