@@ -1,4 +1,5 @@
 import type { PortConfig } from "../../client/api/service-spec.ts";
+import { isStopped } from "../../client/service/convergence.ts";
 import { withoutDigest } from "../../client/text/image.ts";
 import { compareNatural, compareStrings } from "../../client/text/strings.ts";
 import { shortId } from "../../client/text/table.ts";
@@ -95,6 +96,7 @@ function formatReplicas(service: Service): string {
     CompletedTasks: 0,
   };
   const replicaCounts = `${RunningTasks}/${DesiredTasks}`;
+  if (isStopped(service)) return `${replicaCounts} (stopped)`;
   const { Mode, TaskTemplate } = service.Spec;
   if (Mode.ReplicatedJob !== undefined) {
     return `${replicaCounts} (${CompletedTasks}/${Mode.ReplicatedJob.TotalCompletions ?? 1} completed)`;

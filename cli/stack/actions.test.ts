@@ -168,3 +168,48 @@ test("reports that pruning is unfinished when `stack deploy --prune` is interrup
   const { stderr } = await skein(["stack", "deploy", "--resolve-image=never", "--prune", "shop"], options);
   expect(stderr).toContain("To finish pruning, run the command again.");
 });
+
+const create = (name: string, ...labels: string[]): void =>
+  cluster.play([`create ${name} label=com.docker.stack.namespace:${name.split("_")[0]}`, ...labels].join(" "));
+const listStopped = (): readonly string[] =>
+  [...cluster.world.state.services()].flatMap(({ spec }) => (isStopped(spec) ? [spec.Name] : [])).toSorted();
+
+test("starts only the services that `stack stop` has stopped, and never a service that is declared as stopped", async () => {
+  create("shop_web");
+  create("shop_cron");
+  create("shop_mailer", "skein.stopped=true");
+  await run("service", "stop", "shop_cron");
+  for (const action of ["stop", "stop", "start"]) await run("stack", action, "shop");
+  expect(listStopped()).toEqual(["shop_cron", "shop_mailer"]);
+  cluster.play("update shop_web skein.stopped=true");
+  await run("stack", "start", "shop");
+  expect(listStopped()).toEqual(["shop_mailer", "shop_web"]);
+});
+
+test("starts a stack that an older manager has stopped", async () => {
+  for (const name of ["shop_web", "shop_db"]) create(name, "skein.stopped=true");
+  await run("stack", "start", "shop");
+  expect(listStopped()).toEqual([]);
+});
+
+test("restarts no service when the update of one service is held", async () => {
+  create("shop_db");
+  create("shop_web", "replicas=2", "skein.canary=1");
+  for (const line of ["work", "update shop_web image=web:2", "work"]) cluster.play(line);
+  const before = listTaskIds();
+  const { exitCode, stderr } = await tryRun("stack", "restart", "shop");
+  expect([exitCode, listTaskIds()]).toEqual([1, before]);
+  expect(stderr).toContain("the update of shop_web is at the release command or canary stage");
+});
+
+test("warns about the routes that a stop breaks, and shows the stack as stopped", async () => {
+  cluster.enableProxy();
+  const route = (host: string): string => `skein.http.host=${host} skein.http.port=80 skein.http.tls=off`;
+  create("auth_sso", route("sso.test"));
+  create("wiki_web", route("wiki.test"), "skein.http.forward-auth=auth_sso/check");
+  expect((await tryRun("stack", "stop", "auth")).stderr).toContain("auth_sso is the forward-auth service of wiki_web");
+  expect((await tryRun("stack", "services", "auth")).stdout).toContain("0/1 (stopped)");
+  expect((await tryRun("stack", "ls")).stdout).toMatch(/STOPPED\nauth +1 +1\nwiki +1 +0/);
+  expect((await tryRun("route", "inspect", "http://sso.test")).stdout).toContain("auth_sso is stopped");
+  expect((await tryRun("__complete", "route", "inspect", "")).stdout).toContain("http://wiki.test");
+});

@@ -18,6 +18,7 @@ export const start = defineAction("start", {
   summary: "Start the stopped services of a stack",
   about:
     "Start the stopped services of a stack in depends_on order, and wait until they are running and stable. Completed jobs do not run again. " +
+    "Services that were already stopped before 'stack stop', or that the compose file declares as stopped, are skipped. " +
     "With -d, all services are started at once.",
   examples: [
     ["skein stack start shop", "Start a stack and wait for its tasks"],

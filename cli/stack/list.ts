@@ -1,5 +1,6 @@
 import { encodeFilters } from "../../client/api/filters.ts";
 import { namespaceLabel } from "../../client/compose/convert/stack-plan.ts";
+import { isStopped } from "../../client/service/convergence.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
@@ -21,11 +22,18 @@ export const list = command({
       filters: encodeFilters([], { label: [namespaceLabel] }),
     });
     const servicesByStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
+    // Without stopped services, the output is the same as that of docker.
+    const showsStopped = services.some(isStopped);
     const rows = [...servicesByStack]
       .toSorted(([left], [right]) => compareNatural(left, right))
-      .map(([name, stackServices]) => ({ Name: name, Services: String(stackServices.length) }));
-    const titles = { Name: "NAME", Services: "SERVICES" };
-    printList(terminal, { titles, table: "{{.Name}}\t{{.Services}}", rows }, values);
+      .map(([name, stackServices]) => ({
+        Name: name,
+        Services: String(stackServices.length),
+        ...(showsStopped && { Stopped: String(stackServices.filter(isStopped).length) }),
+      }));
+    const titles = { Name: "NAME", Services: "SERVICES", Stopped: "STOPPED" };
+    const table = `{{.Name}}\t{{.Services}}${showsStopped ? "\t{{.Stopped}}" : ""}`;
+    printList(terminal, { titles, table, rows }, values);
     return 0;
   },
 });

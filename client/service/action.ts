@@ -1,4 +1,5 @@
 import type { Service, ServiceUpdateResponse } from "../../model/api/responses.ts";
+import type { Query } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 
@@ -7,7 +8,8 @@ export async function postServiceAction(
   { api, terminal }: ClientContext,
   { ID }: Service,
   verb: "stop" | "start" | "restart",
+  query: Query = {},
 ): Promise<void> {
-  const response = await api.post<ServiceUpdateResponse | undefined>(`/skein/v1/services/${ID}/${verb}`);
+  const response = await api.post<ServiceUpdateResponse | undefined>(`/skein/v1/services/${ID}/${verb}`, { query });
   for (const warning of response?.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
 }

@@ -16,15 +16,32 @@ export async function withAuthWarnings(context: ClientContext, remove: () => Pro
   const remaining = (await listRoutes(context))?.map(({ ServiceName }) => ServiceName);
   for (const [name, route] of new Map(authRoutes.map((each) => [each.ServiceName, each]))) {
     if (remaining === undefined || remaining.includes(name)) continue;
-    const users = [
-      ...(route.ProtectedServices ?? []).filter((user) => remaining.includes(user)),
-      ...(route.ProtectsOtherStacks === true ? ["services of other stacks"] : []),
-    ];
+    const users = listUsers(route, (user) => remaining.includes(user));
     if (users.length === 0) continue;
     const message = `${name} was the forward-auth service of ${users.join(", ")}, whose protected routes now respond with status 503: deploy ${name} again, or change forward-auth`;
     context.terminal.warn(`${escapeLine(message)}\n`);
   }
   return exitCode;
+}
+
+/** Warns about each of these services that the `forward-auth` of any other service names. */
+export async function warnAboutStoppedAuth(context: ClientContext, stopped: readonly string[]): Promise<void> {
+  const routes = (await listRoutes(context)) ?? [];
+  for (const name of stopped) {
+    const users = routes
+      .filter(({ ServiceName }) => ServiceName === name)
+      .flatMap((route) => listUsers(route, (user) => !stopped.includes(user)));
+    if (users.length === 0) continue;
+    const message = `${name} is the forward-auth service of ${[...new Set(users)].join(", ")}, whose protected routes respond with status 503 until ${name} is started again`;
+    context.terminal.warn(`${escapeLine(message)}\n`);
+  }
+}
+
+function listUsers(route: RouteSummary, isAffected: (service: string) => boolean): readonly string[] {
+  return [
+    ...(route.ProtectedServices ?? []).filter(isAffected),
+    ...(route.ProtectsOtherStacks === true ? ["services of other stacks"] : []),
+  ];
 }
 
 /** Returns undefined on failure. Older managers have no routes, and the removal reports any other error itself. */

@@ -8,6 +8,7 @@ import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { postServiceAction } from "../service/action.ts";
 import { computeConvergence, isStopped, type WaitTarget } from "../service/convergence.ts";
+import { printStopWarnings } from "../service/stop-warnings.ts";
 import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { compareStrings } from "../text/strings.ts";
 import { listStackServices } from "./deploy-services.ts";
@@ -34,8 +35,8 @@ export async function runStackAction(context: ClientContext, request: StackActio
     .filter(({ Spec }) => Spec.Labels[namespaceLabel] === stack)
     .toSorted((left, right) => compareStrings(left.Spec.Name, right.Spec.Name));
   if (services.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
-  if (action === "restart" && services.every((service) => isJob(service) || isStopped(service)))
-    throw new CliError(`stack ${stack} has no running services to restart: run "skein stack start ${stack}"`);
+  if (action === "restart") requireRestartable(stack, services);
+  if (action === "stop") await printStopWarnings(context, services);
   const graph = buildGraph(services, request);
   const groups = getGroups(graph);
   const targets = new Map<string, WaitTarget>();
@@ -49,11 +50,37 @@ export async function runStackAction(context: ClientContext, request: StackActio
       return 1;
     }
     for (const service of services.filter(({ Spec }) => group.includes(Spec.Name))) {
-      const target = await applyAction(context, service, action);
+      const target = await applyAction(context, service, { action, services });
       if (target !== undefined) targets.set(service.Spec.Name, target);
     }
   }
   return options.detach === true ? 0 : waitForServices(context, [...targets.values()], options);
+}
+
+/** Throws before any service is restarted, so that a rejected restart does not interrupt the dependencies. */
+function requireRestartable(stack: string, services: readonly Service[]): void {
+  const running = services.filter((service) => !isJob(service) && !isStopped(service));
+  if (running.length === 0)
+    throw new CliError(`stack ${stack} has no running services to restart: run "skein stack start ${stack}"`);
+  const held = running.find(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined)?.Spec.Name;
+  if (held !== undefined)
+    throw new CliError(
+      `no service was restarted, because the update of ${held} is at the release command or canary stage: ` +
+        `finish the update or roll it back first. For details, run: skein service explain ${held}`,
+    );
+}
+
+/**
+ * Whether `stack start` leaves this service stopped. The command undoes `stack stop`. Without such a stop, it starts
+ * the services that a command has stopped.
+ */
+function staysStopped({ StoppedBy }: Service, services: readonly Service[]): boolean {
+  if (StoppedBy === undefined || StoppedBy === "stack") return false;
+  const causes = services.map((service) => service.StoppedBy);
+  if (causes.includes("stack")) return true;
+  // A stack that an older manager has stopped looks as if its file declared every service as stopped.
+  const isAllDeclared = services.every((service) => isJob(service) || service.StoppedBy === "spec");
+  return StoppedBy === "spec" && !isAllDeclared;
 }
 
 type Graph = Parameters<typeof getStartOrder>[0];
@@ -82,17 +109,20 @@ function getGroups(graph: Graph): readonly (readonly string[])[] {
 async function applyAction(
   context: ClientContext,
   service: Service,
-  action: StackAction,
+  { action, services }: { readonly action: StackAction; readonly services: readonly Service[] },
 ): Promise<WaitTarget | undefined> {
   const { api, terminal } = context;
   const { ID, Spec, UpdateStatus } = service;
-  const skipReason = await findSkipReason(api, service, action);
+  const skipReason =
+    action === "start" && staysStopped(service, services)
+      ? `it was not stopped with the stack. To start it, run: skein service start ${Spec.Name}`
+      : await findSkipReason(api, service, action);
   if (skipReason !== undefined) {
     terminal.printLine(`Skipping service ${Spec.Name}: ${skipReason}`);
     return undefined;
   }
   terminal.printLine(`${progressVerbs[action]} service ${Spec.Name}`);
-  await postServiceAction(context, service, action);
+  await postServiceAction(context, service, action, action === "stop" ? { withStack: "true" } : {});
   return { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true };
 }
 

@@ -1,3 +1,4 @@
+import type { StopCause } from "../labels/stopped.ts";
 import type { AccessRole } from "../cluster/access.ts";
 import type { SwarmSpec } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
@@ -52,6 +53,8 @@ export interface Service extends Meta {
     /** The reason why automatic updates are currently not being applied. */
     readonly Message?: string;
   };
+  /** Set if the service is stopped. Skein extension. */
+  readonly StoppedBy?: StopCause;
   /** Included only when a list request sets `status`. */
   readonly ServiceStatus?: TaskCounts;
   readonly JobStatus?: JobStatus;

@@ -76,7 +76,7 @@ export type CoreCommand =
     }
   | { readonly kind: "removeService"; readonly id: ServiceId }
   /** Sets or clears the label `skein.stopped`. */
-  | { readonly kind: "stopService"; readonly id: ServiceId; readonly stopped: boolean }
+  | { readonly kind: "stopService"; readonly id: ServiceId; readonly stopped: boolean; readonly withStack?: true }
   | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision: number }
   | { readonly kind: "dismissRollback"; readonly id: ServiceId }
   | { readonly kind: "rebalanceService"; readonly id: ServiceId }

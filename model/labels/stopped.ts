@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { SharedSpec } from "../service/service.ts";
+import type { Service, SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { switchLabel } from "./takeover.ts";
 
@@ -28,4 +28,14 @@ export function keepRunning(target: ServiceSpec, current: SharedSpec): ServiceSp
 /** Returns the new `startedAt` field if this spec change starts a stopped service. */
 export function getStartedAt(before: SharedSpec, after: SharedSpec, now: Instant): { readonly startedAt?: Instant } {
   return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
+}
+
+/** `spec` means that the label was part of a submitted spec, or that an older manager stopped the service. */
+export type StopCause = "stack" | "service" | "spec";
+
+/** Returns the command that stopped the service, or undefined if the service is not stopped. */
+export function getStopCause({ spec, lastStop, startedAt = 0 }: Service): StopCause | undefined {
+  if (!isStopped(spec)) return undefined;
+  // Every kind of start changes `startedAt`, also on older managers, and thereby invalidates the record.
+  return lastStop?.startedAt === startedAt ? lastStop.by : "spec";
 }

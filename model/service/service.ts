@@ -80,6 +80,8 @@ export interface Service {
   readonly previousRegistryAuth?: string;
   /** The time when the service was last started after a stop. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
+  /** The last stop command, and the value of `startedAt` at that time. Read it with `getStopCause`. */
+  readonly lastStop?: { readonly by: "stack" | "service"; readonly startedAt: Instant };
   /**
    * The slot numbers that the service had when it was last stopped or updated, oldest first. Starting and scaling up
    * reuse these slots, and scaling down keeps the first ones, because the slot number determines which volume data a

@@ -1,3 +1,4 @@
+import { printStopWarnings } from "../../../client/service/stop-warnings.ts";
 import { postServiceAction } from "../../../client/service/action.ts";
 import type { WaitTarget } from "../../../client/service/convergence.ts";
 import { type ServiceWaitOptions, waitForServices } from "../../../client/service/wait.ts";
@@ -66,9 +67,11 @@ async function runActionOnServices(
   { verb, names }: ServiceAction,
 ): Promise<number> {
   const waitTargets: WaitTarget[] = [];
+  const stopped: Service[] = [];
   const exitCode = await forEachName(context, names, async (name) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
     await postServiceAction(context, service, verb);
+    if (verb === "stop") stopped.push(service);
     waitTargets.push({
       id: service.ID,
       previousUpdateStartTime: service.UpdateStatus?.StartedAt,
@@ -76,6 +79,7 @@ async function runActionOnServices(
     });
     return name;
   });
+  if (stopped.length > 0) await printStopWarnings(context, stopped);
   if (exitCode !== 0 || values.detach === true) return exitCode;
   return waitForServices(context, waitTargets, values);
 }

@@ -1,7 +1,7 @@
 import type * as answer from "../../../model/api/responses.ts";
 import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
-import { isStopped } from "../../../model/labels/stopped.ts";
+import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
@@ -47,6 +47,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     JobStatus: convertJob(service),
+    StoppedBy: getStopCause(service),
   });
 }
 

@@ -7,6 +7,7 @@ import {
   respondOk,
   respondWithWarnings,
 } from "../../api/command-route.ts";
+import { parseStrictBoolean } from "../../api/http/query.ts";
 import { selectForwardTarget } from "../../api/port-forward/routes.ts";
 import { handleCreateService, handleUpdateService } from "../../api/routes/service.ts";
 import {
@@ -65,7 +66,10 @@ export const serviceCommands = {
   },
   stopService: {
     routes: [
-      createActionRoute("stop", () => ({ stopped: true })),
+      createActionRoute("stop", ({ query }) => ({
+        stopped: true,
+        ...(parseStrictBoolean(query, "withStack") && { withStack: true as const }),
+      })),
       createActionRoute("start", () => ({ stopped: false })),
     ],
     access: requireOwnService,

@@ -19,7 +19,7 @@ const maxWarnings = 10;
  */
 export function stopService(
   draft: Draft,
-  { id, stopped }: Command & { kind: "stopService" },
+  { id, stopped, withStack }: Command & { kind: "stopService" },
   { now }: Context,
 ): CommandResult {
   const service = getRequestedService(requireRow(draft, "service", id));
@@ -36,6 +36,7 @@ export function stopService(
     ...getStartedAt(service.spec, spec, now),
     ...getResumedJobFields(service, spec, now),
     ...(stopped && getStoppedSlots(draft, service)),
+    ...(stopped && { lastStop: { by: withStack ? "stack" : "service", startedAt: service.startedAt ?? 0 } }),
   });
   return { ...done, warnings };
 }

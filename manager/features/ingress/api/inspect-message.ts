@@ -11,6 +11,7 @@ interface ResolvedRequest {
   /** Whether every proxy has failed or has rejected the route. */
   readonly isRejected: boolean;
   readonly isExpired: boolean;
+  readonly isServiceStopped: boolean;
 }
 
 export function describeResolution(resolved: ResolvedRequest): Pick<RouteInspection, "Result" | "Message"> {
@@ -29,7 +30,7 @@ export function describeResolution(resolved: ResolvedRequest): Pick<RouteInspect
   return { Result: action.kind, Message: describeAction(resolved) };
 }
 
-function describeAction({ request, action, route, routesOfHost }: ResolvedRequest): string {
+function describeAction({ request, action, route, routesOfHost, isServiceStopped }: ResolvedRequest): string {
   const service = route?.ServiceName;
   switch (action.kind) {
     case "forward": {
@@ -44,6 +45,8 @@ function describeAction({ request, action, route, routesOfHost }: ResolvedReques
     case "built-in":
       return "The proxy responds itself, because this path is its health check or an ACME challenge.";
     case "no-tasks":
+      if (isServiceStopped)
+        return `The proxy responds with status 503, because ${service} is stopped. Run: skein service start ${service}`;
       return `The proxy responds with status 503, because ${service} has no ready task for this route. Run: skein service ps ${service}`;
     case "bad-path":
       return "The proxy responds with status 400, because the path has invalid percent-encoding, or a dot segment or separator that applications interpret differently.";

@@ -1,3 +1,4 @@
+import { isStopped } from "../../../../model/labels/stopped.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import { buildProxyState } from "../../../../ingress/assigned-state.ts";
@@ -40,10 +41,11 @@ export function inspectUrl(view: View, url: string, now: Instant): RouteInspecti
   const certificate = findCertificate(view, items, resolution);
   const isRejected = match !== undefined && !new ProxyReports(view).isServed(match.serviceId, match.route);
   const isExpired = certificate?.NotAfter !== undefined && Date.parse(certificate.NotAfter) <= now;
+  const isServiceStopped = services.some(({ id, spec }) => id === match?.serviceId && isStopped(spec));
   const routesOfHost = services.flatMap(getRoutes).filter(hasHost);
   return {
     URL: `${request.scheme}://${request.host}${request.path}${request.query}`,
-    ...describeResolution({ request, action, route, routesOfHost, isRejected, isExpired }),
+    ...describeResolution({ request, action, route, routesOfHost, isRejected, isExpired, isServiceStopped }),
     ...(action.kind === "redirect" && { Location: action.location }),
     ...(action.kind === "forward" && { ForwardedPath: action.target }),
     ...(route !== undefined && { Route: route }),
