@@ -32,7 +32,10 @@ export const logs = command({
   run: async (context, values, [name = ""]) => {
     const { api, terminal } = context;
     const path = `/skein/v1/nodes/${encodeURIComponent(await resolveNodeName(api, name))}/logs`;
-    const query = { ...toSearchQuery(values), since: values.since && parseSinceFlag(values.since, context.now()) };
+    const query = {
+      ...toSearchQuery(context, values),
+      since: values.since && parseSinceFlag(values.since, context.now()),
+    };
     const first = await api.get<NodeLogResponse>(path, { ...query, tail: values.tail }).catch((error: unknown) => {
       throw explainUnknownRoute(
         error,

@@ -7,13 +7,13 @@ import { escapeLine, escapeLogText, indentContinuationLines } from "../../client
 import { shortId } from "../../client/text/table.ts";
 import type { Node, Service, Task } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
-import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
+import { boolFlag, type FlagValues, stringFlag, stringListFlag } from "../flag.ts";
 import { parseSinceFlag } from "../since.ts";
 import { followFrames } from "./follow-logs.ts";
 
 export const logFlags = {
   all: boolFlag("Include the logs of removed tasks and services", "a"),
-  grep: stringFlag("Show only lines that contain this text (not a regular expression)"),
+  grep: stringListFlag("Show only lines that contain this text (not a regular expression)", { placeholder: "string" }),
   "ignore-case": boolFlag("Ignore case with --grep", "i"),
   details: boolFlag("Show extra details provided to logs"),
   follow: boolFlag("Follow log output, even after a node failure or leader change", "f"),
@@ -40,10 +40,16 @@ export interface LogSource {
 }
 
 /** Returns the query parameters for --grep and --ignore-case. */
-export function toSearchQuery(values: Pick<LogValues, "grep" | "ignore-case">): Readonly<Record<string, string>> {
-  if (values.grep === undefined && values["ignore-case"] === true) throw new CliError("--ignore-case requires --grep");
-  if (values.grep === undefined) return {};
-  return { grep: values.grep, ...(values["ignore-case"] === true && { "ignore-case": "1" }) };
+export function toSearchQuery(
+  { terminal }: Context,
+  values: Pick<LogValues, "grep" | "ignore-case">,
+): Readonly<Record<string, string>> {
+  const grep = values.grep.at(-1);
+  if (grep === undefined && values["ignore-case"] === true) throw new CliError("--ignore-case requires --grep");
+  if (grep === undefined) return {};
+  if (values.grep.length > 1)
+    terminal.warn("warning: only the last --grep applies: to search for several strings, pipe the output to grep\n");
+  return { grep, ...(values["ignore-case"] === true && { "ignore-case": "1" }) };
 }
 
 export async function printLogs(
@@ -53,7 +59,7 @@ export async function printLogs(
 ): Promise<void> {
   const query = {
     ...filter,
-    ...toSearchQuery(values),
+    ...toSearchQuery(context, values),
     ...(values.all === true ? { all: "1" } : {}),
     ...(values.details === true || values.raw !== true ? { details: "1" } : {}),
     ...(values.follow === true ? { follow: "1" } : {}),

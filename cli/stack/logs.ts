@@ -1,3 +1,5 @@
+import { ApiError } from "../../client/api/api.ts";
+import { CliError } from "../../client/error.ts";
 import { command } from "../command.ts";
 import { logFlags, printLogs } from "../service/print-logs.ts";
 
@@ -16,7 +18,12 @@ export const logs = command({
   arguments: { min: 1 },
   run: async (context, values, [stack = "", ...services]) => {
     const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/logs`;
-    await printLogs(context, values, { path, filter: { services: services.join(",") }, isTty: false, slots: 0 });
+    try {
+      await printLogs(context, values, { path, filter: { services: services.join(",") }, isTty: false, slots: 0 });
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 404 || values.all === true) throw error;
+      throw new CliError(`${error.message}\nTo read the logs of a removed stack or service, add --all.`);
+    }
     return 0;
   },
 });

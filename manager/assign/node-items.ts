@@ -172,6 +172,7 @@ function buildTaskItem(task: Task, registryAuth: string | undefined): TaskItem {
     gatewayAddress: task.gatewayAddress ?? "",
     ports: task.ports,
     ...(task.release !== undefined && { isCommand: true }),
+    ...(task.run !== undefined && { isOneOff: true }),
     ...(task.genericResources === undefined ? {} : { genericResources: task.genericResources }),
     ...(task.volumeStoreId === undefined ? {} : { volumeStoreId: task.volumeStoreId }),
     ...(task.expectedVolumes === undefined ? {} : { expectedVolumes: task.expectedVolumes }),

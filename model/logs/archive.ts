@@ -31,6 +31,8 @@ export interface ArchivedLog {
   /** The timestamps of the first and the last line, in RFC 3339. */
   readonly from: string;
   readonly to: string;
+  /** Set if the log reached the size limit of an archive, so that the lines before `from` were not saved. */
+  readonly isTruncated?: boolean;
 }
 
 export interface ArchiveFilter {

@@ -1,13 +1,22 @@
 import { type ArchivedLog, logArchiveLimits } from "../logs/archive.ts";
 import { type DaemonLogReply, daemonLogLengthMax, daemonLogLinesMax } from "../logs/daemon-log.ts";
 import { sanitizeText, sanitizeTimestamp } from "./node-message.ts";
-import { boundedString, count, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
+import { boundedString, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 const name: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
 const timestamp: Field<string> = { ...text, read: (value, path) => sanitizeTimestamp(text.read(value, path) ?? "") };
 
-const archivedLog = objectSchema<Record<keyof ArchivedLog, string>>(
-  { taskId: name, name, serviceId: name, serviceName: name, stack: name, from: timestamp, to: timestamp },
+const archivedLog = objectSchema<Omit<ArchivedLog, "taskId" | "serviceId"> & Record<"taskId" | "serviceId", string>>(
+  {
+    taskId: name,
+    name,
+    serviceId: name,
+    serviceName: name,
+    stack: name,
+    from: timestamp,
+    to: timestamp,
+    isTruncated: flag,
+  },
   { defaults: { taskId: "", name: "", serviceId: "", serviceName: "", stack: "", from: "", to: "" } },
 );
 

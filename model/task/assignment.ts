@@ -93,6 +93,8 @@ export interface TaskItem {
   readonly genericResources?: readonly GenericResource[];
   /** Set on a release or one-off task, to which the service's names must not resolve. Older versions ignore this field. */
   readonly isCommand?: true;
+  /** Set together with `isCommand` on a one-off task. */
+  readonly isOneOff?: true;
   /** See `Task.volumeStoreId`. */
   readonly volumeStoreId?: string;
   /** See `Task.expectedVolumes`. */

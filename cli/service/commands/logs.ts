@@ -22,7 +22,7 @@ export const logs = command({
     const source = await findLogSource(context.api, name);
     if (source === undefined && values.all !== true)
       throw new CliError(`no such task or service: ${target}\nTo read the logs of a removed service, add --all.`);
-    if (source !== undefined && values.all !== true && values.grep === undefined) {
+    if (source !== undefined && values.all !== true && values.grep.length === 0) {
       if (source.isTty && values.raw !== true) throw new CliError("tty service logs only supported with --raw");
       await printLogs(context, values, source);
       return 0;

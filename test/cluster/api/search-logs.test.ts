@@ -76,6 +76,33 @@ test("`--grep` matches plain text, and `--tail` counts the matching lines", asyn
   expect(await readLines("service logs --raw --grep .* shop_web")).toEqual([]);
 });
 
+test("`--grep` ignores color codes, and warns if it is repeated", async () => {
+  await create("paint_web", "worker");
+  await until("the task's report", async () => (await run("stack services paint")).stdout.includes("1/1"));
+  print(worker, "paint_web", ["\x1b[1;31mERROR\x1b[0m disk full", 1]);
+  const args = ["stack", "logs", "--grep", "other", "--grep", "ERROR disk", "paint"];
+  expect(await skein(args, { host: `unix://${manager.socket}` })).toMatchObject({
+    stdout: expect.stringContaining("disk full"),
+    stderr: expect.stringContaining("only the last --grep applies"),
+  });
+});
+
+test("names a one-off task when its stack stops and in its saved log, and reports that the log was cut", async () => {
+  await create("tool_box", "worker");
+  await readLines("service stop tool_box");
+  const [id] = await readLines("service run -d tool_box sleep 99");
+  await waitForContainer(worker, "tool_box");
+  for (let line = 0; line <= 50_000; line += 1) print(worker, "tool_box", ["row", 1]);
+  expect((await run("stack stop tool")).stderr).toContain(`skein service run --cancel ${id}`);
+  await readLines("service rm tool_box");
+  await until("the removal", async () => ![...worker.engine.containers.values()].some(({ name }) => name.includes(id)));
+  expect((await run("stack logs tool")).stderr).toContain("add --all");
+  expect(await run("stack logs --all --tail 1 tool")).toMatchObject({
+    stdout: expect.stringMatching(/^tool_box\.run\./),
+    stderr: expect.stringContaining("only the end of the log of tool_box.run"),
+  });
+});
+
 test("names an older node whose archives or log cannot be read, and still searches its logs", async () => {
   const { supports } = NodeQueryClient.prototype;
   const spy = vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (

@@ -28,8 +28,16 @@ export class LogEnd {
   #pendingBytes = 0;
   #storedBytes = 0;
   #to = "";
+  #remainingLines: number;
+  #hasDroppedBlocks = false;
+
+  /** `maxLines` is the number of lines that was requested from the engine. */
+  constructor(maxLines: number) {
+    this.#remainingLines = maxLines;
+  }
 
   add(line: LogLine): void {
+    this.#remainingLines -= 1;
     this.#pendingLines.push(line);
     this.#pendingBytes += line.text.length + line.timestamp.length;
     this.#to = line.timestamp;
@@ -43,7 +51,8 @@ export class LogEnd {
     this.#closeBlock();
     const [first] = this.#blocks;
     if (first === undefined) return undefined;
-    const header = { ...task, from: first.from, to: this.#to };
+    const isTruncated = this.#hasDroppedBlocks || this.#remainingLines <= 0;
+    const header = { ...task, from: first.from, to: this.#to, ...(isTruncated && { isTruncated }) };
     const start = encodeLine({
       stream: "stdout",
       timestamp: headerTimestamp,
@@ -61,6 +70,7 @@ export class LogEnd {
     this.#storedBytes += bytes.length;
     this.#pendingLines = [];
     this.#pendingBytes = 0;
+    this.#hasDroppedBlocks ||= this.#storedBytes > logArchiveLimits.taskBytesMax;
     while (this.#storedBytes > logArchiveLimits.taskBytesMax)
       this.#storedBytes -= this.#blocks.shift()?.bytes.length ?? 0;
   }

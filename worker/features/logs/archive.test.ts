@@ -29,7 +29,7 @@ test("keeps the last 10 MiB of a log across a restart, and deletes damaged files
   await start().add(task, "c1");
   writeFileSync(`${directory}/t2.gz`, "damaged");
   const restarted = start();
-  expect(await restarted.list(filter)).toMatchObject([task]);
+  expect(await restarted.list(filter)).toMatchObject([{ ...task, isTruncated: true }]);
   const lines = await Array.fromAsync((await restarted.open("t1"))(request, signal));
   expect(Math.round(lines.length / 100)).toBe(10);
   expect(Buffer.from(lines.at(-1).text).toString().trim()).toBe("1499");

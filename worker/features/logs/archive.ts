@@ -131,7 +131,7 @@ export class LogArchive {
     const { engine, signal } = this.#options;
     deadline.throwIfAborted();
     const request = { follow: false, stdout: true, stderr: true, tail: String(lines), since: "" };
-    const end = new LogEnd();
+    const end = new LogEnd(lines);
     for await (const line of engine.logs(containerId, request, AbortSignal.any([signal, deadline]))) end.add(line);
     return end;
   }

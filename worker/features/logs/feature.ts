@@ -64,9 +64,10 @@ export function createLogsFeature(host: FeatureHost, options: LogsOptions): Work
 function describeTask({ id, context: { item, container } }: TaskRecord): RemovedTask {
   const labels = container?.labels ?? {};
   const serviceName = labels[label.serviceName] ?? "";
+  const role = item?.isOneOff === true ? "run" : "release";
   return {
     taskId: id,
-    name: `${serviceName}.${item?.slot ?? 0}`,
+    name: `${serviceName}.${item?.isCommand === true ? role : (item?.slot ?? 0)}`,
     serviceId: asId(labels[label.serviceId] ?? ""),
     serviceName,
     stack: item?.serviceLabels[stackLabel] ?? "",

@@ -47,8 +47,9 @@ async function getLogs(manager: ManagerBackend, call: Call, kind: Kind): Promise
   const target = findTarget(manager.view(), call, { kind, key, archives });
   const logs = archives.logs.filter((log) => isRequested(log, { ...options, target }));
   const archived = logs.map(({ taskId: id, serviceId, nodeId, from }) => ({ id, serviceId, nodeId, from }));
+  const warnings = [...archives.warnings, ...logs.flatMap((log) => describeTruncation(log, options.since))];
   const read: ManagerBackend["logs"] = (request, signal) =>
-    annotate(manager, manager.logs(request, signal), { ...archives, logs });
+    annotate(manager, manager.logs(request, signal), { logs, warnings });
   return streamLogs({ logs: read, now: () => manager.now() }, call, {
     request: { ...options, target, archived, isMerged: true },
     // A stack can have services with and without a TTY, so every line gets a frame.
@@ -111,6 +112,11 @@ function isRequested(log: ArchivedLog, { target, since, until }: LogsRequest): b
   if (target.kind === "stack" && target.serviceNames?.includes(log.serviceName) === false) return false;
   const isTooNew = until !== undefined && parseTimestampNanos(log.from) > parseSince(until);
   return !isTooNew && parseTimestampNanos(log.to) >= parseSince(since);
+}
+
+function describeTruncation({ isTruncated, name, taskId, from }: ArchivedLog, since: string): readonly string[] {
+  if (isTruncated !== true || parseSince(since) >= parseTimestampNanos(from)) return [];
+  return [`only the end of the log of ${name}.${taskId} was saved: the lines before ${from} are missing`];
 }
 
 function createNotFoundError(kind: Kind, name: string, { warnings }: Archives): SkeinError {
