@@ -16,16 +16,21 @@ const planningModes: readonly TestLeaderOptions[] = [
   { fullReconcileMaxTasks: 0, rehearse: true },
 ];
 
+interface SeedOptions extends SimulationOptions {
+  readonly hasFaults?: boolean;
+  readonly generate?: (random: Random) => readonly string[];
+}
+
 /**
  * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all
  * invariants held.
  */
 export async function runSeed(
   seed: number,
-  { hasStorage = false, hasFaults = false, ...options }: SimulationOptions & { readonly hasFaults?: boolean },
+  { hasStorage = false, hasFaults = false, generate, ...options }: SeedOptions,
 ): Promise<string | undefined> {
   const random = new Random(seed);
-  const operations = (hasStorage ? generateStorageOperations : generateOperations)(random);
+  const operations = (generate ?? (hasStorage ? generateStorageOperations : generateOperations))(random);
   const lines = hasFaults ? addFaults(random, operations) : operations;
   const mode = { ...planningModes[seed % planningModes.length], hasStorage };
   const rule = await findViolation(lines, { ...mode, ...options });

@@ -33,7 +33,7 @@ import { toText, Worker } from "./worker.ts";
 export interface SimulationOptions extends TestLeaderOptions {
   /** Whether the nodes have disks and report their volumes. Moves, backups and restricted users need this. */
   readonly hasStorage?: boolean;
-  /** Collects the situations that `FaultInvariants` has checked. */
+  /** Collects the situations that `FaultInvariants` has checked, and the states of volume copies. */
   readonly reached?: Set<string>;
 }
 
@@ -64,12 +64,13 @@ export class ClusterSimulation {
     this.#faults = new NodeFaults(this.#world);
     this.#faultInvariants = new FaultInvariants(this.#faults, options.reached);
     this.#world.onApplied = (changes) => this.#checkEntry(changes);
-    this.#storage = options.hasStorage === true ? new Storage(this.#world) : undefined;
+    this.#storage = options.hasStorage === true ? new Storage(this.#world, options.reached) : undefined;
     this.#addWorker(asId("m1"));
   }
 
   /** Applies one operation if it is valid in the current state. */
-  async take(line: string): Promise<void> {
+  async take(template: string): Promise<void> {
+    const line = this.#storage?.copies.resolve(template) ?? template;
     const [verb = "", name = "", option = ""] = line.split(" ");
     const random = new Random(Number(option || name) || 0);
     this.#world.now += 1;
@@ -139,6 +140,7 @@ export class ClusterSimulation {
     wait: (ms) => this.#wait(Number(ms)),
     remove: (name) => this.#remove(asId(name)),
     delete: (name) => this.#storage?.deleteVolumes(asId(name)),
+    copy: (action, _, option) => this.#storage?.copies.run(action, option),
     "save-state": () => {
       this.#backup = { rows: getRows(this.#world), onRestore: this.#storage?.saveState() };
     },

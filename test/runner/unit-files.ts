@@ -21,8 +21,6 @@ const slowFiles: readonly string[] = [
   "manager/io/rpc/malformed-messages.test.ts",
   "overlay-net/io/host-variants.test.ts",
   "raft/io/snapshot/transfer.test.ts",
-  "test/cluster/services/standby.test.ts",
-  "test/cluster/services/volume-move.test.ts",
   "test/cluster/transport/slow-link.test.ts",
   "test/docs/examples.test.ts",
   "test/parser-limits/cli-parsers.test.ts",
@@ -46,7 +44,7 @@ function getProject(file: string, source: string): Project {
   if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
-  if (file === "test/model/model.test.ts" || file === "test/model/faults/faults.test.ts") return "sync";
+  if (/^test\/model\/(model|faults\/faults|storage\/copies)\.test\.ts$/.test(file)) return "sync";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
   return integration.test(file) ? "integration" : "component";
 }

@@ -18,6 +18,10 @@ export class DataInvariant {
   readonly #deletedAfterMove = new Set<string>();
   /** The volumes of which a user has ever deleted a copy. */
   readonly withDeletedCopy = new Set<string>();
+  /** The volumes whose data a user has abandoned, until a task starts or the user selects a copy. */
+  readonly #abandoned = new Set<string>();
+  /** The versions that only a user may delete, although they are not the latest. */
+  readonly #protected = new Set<number>();
   /** The stack that wrote each version. */
   readonly #owners = [""];
 
@@ -47,6 +51,22 @@ export class DataInvariant {
     this.#deletedAfterMove.delete(name);
   }
 
+  /** Like `choose`, for a copy that may have the same version as the copy that it replaces. */
+  select(disk: SimulatedNode, name: string): void {
+    this.#protected.delete(disk.volumes.get(name) ?? 0);
+    this.#abandoned.delete(name);
+    this.renumber(disk, name);
+    this.choose(disk, name);
+  }
+
+  abandon(name: string): void {
+    this.#abandoned.add(name);
+  }
+
+  protect(disk: SimulatedNode, name: string): void {
+    this.#protected.add(disk.volumes.get(name) ?? 0);
+  }
+
   recordMove(target: SimulatedNode, name: string): void {
     this.#movedTo.set(name, target);
     this.#deletedAfterMove.delete(name);
@@ -54,6 +74,7 @@ export class DataInvariant {
 
   /** Deletes a copy as a user would. */
   delete(disk: SimulatedNode, name: string): void {
+    this.#protected.delete(disk.volumes.get(name) ?? 0);
     disk.volumes.delete(name);
     this.withDeletedCopy.add(name);
     if (this.locate(name).length === 0) this.#deleted.add(name);
@@ -81,6 +102,7 @@ export class DataInvariant {
   }
 
   checkStart(taskId: string, disk: SimulatedNode, name: string): void {
+    if (this.#abandoned.delete(name)) this.choose(disk, name);
     const version = disk.volumes.get(name) ?? 0;
     const state = version === 0 ? "an empty" : "an outdated";
     assertInvariant(version === (this.#latest.get(name) ?? 0), `${taskId} started on ${state} volume ${name}`);
@@ -98,6 +120,8 @@ export class DataInvariant {
     // A failover keeps an old copy under another name.
     const stored = [...this.#disks.values()].flatMap(({ volumes }) => [...volumes.values()]);
     const survivors = new Set(stored.flatMap((version) => [version, this.#origins.get(version)]));
+    for (const version of this.#protected)
+      assertInvariant(survivors.has(version), "the only copy of a recreated volume's data was deleted");
     for (const [name, version] of this.#latest)
       assertInvariant(this.isDeleted(name) || survivors.has(version), `the latest data of volume ${name} was deleted`);
   }

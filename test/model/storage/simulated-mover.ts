@@ -48,11 +48,14 @@ export class SimulatedMover {
         if (versions.join() === this.#staged.get(operation.moveId)?.join()) return versions.map(String);
         throw new SkeinError("PRECONDITION", { reason: "the source changed after the last copy" });
       }
-      case "discard":
-        if (this.#installedMoves.has(operation.moveId) && operation.isLastCopy && volumes.has(operation.name))
-          return "modified";
-        if (this.#installedMoves.has(operation.moveId)) volumes.delete(operation.name);
-        return volumes.has(operation.name) ? "unrelated" : "absent";
+      case "discard": {
+        const version = volumes.get(operation.name);
+        if (version === undefined) return "absent";
+        if (!this.#installedMoves.has(operation.moveId)) return "unrelated";
+        if (operation.isLastCopy || !this.#staged.get(operation.moveId)?.includes(version)) return "modified";
+        volumes.delete(operation.name);
+        return "absent";
+      }
       case "expire":
         if (`${volumes.get(operation.name)}` === operation.fingerprint) volumes.delete(operation.name);
         return volumes.has(operation.name) ? "modified" : "absent";

@@ -34,6 +34,9 @@ export class SimulatedTarget {
 export class SimulatedNode {
   readonly volumes = new Map<string, number>();
   readonly marks = new Map<string, VolumeMark>();
+  /** The volumes whose own disk is not mounted. */
+  readonly unmounted = new Set<string>();
+  readonly #recreations = new Map<string, number>();
   /** The volumes of the running containers, by task. */
   readonly containers = new Map<string, readonly string[]>();
   /** If set, jobs of this kind fail. */
@@ -49,6 +52,16 @@ export class SimulatedNode {
   write(): void {
     for (const name of this.#isPaused ? [] : [...this.containers.values()].flat())
       this.volumes.set(name, (this.volumes.get(name) ?? 0) + 1);
+  }
+
+  recreate(name: string): void {
+    this.volumes.set(name, 0);
+    this.marks.delete(name);
+    this.#recreations.set(name, (this.#recreations.get(name) ?? 0) + 1);
+  }
+
+  getDirectoryId(name: string): string {
+    return `${this.#recreations.get(name) ?? 0}`;
   }
 
   /** Simulates a restart of skeind, which keeps only the reports of finished jobs. */

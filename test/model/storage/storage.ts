@@ -32,6 +32,7 @@ import { type StandbyOperation, standbyOperationChannel } from "../../../model/v
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { Worker } from "../worker.ts";
+import { CopyActions } from "./copy-actions.ts";
 import { DataInvariant } from "./data-invariant.ts";
 import { checkOperations, checkOperationsEnded, listCompletedMoves } from "./operation-invariants.ts";
 import { checkContainerAccess, checkDataAccess, isDeployerCommand } from "./permission-invariant.ts";
@@ -53,6 +54,8 @@ const deliveriesPerStep = 4;
  */
 export class Storage {
   readonly users: Users;
+  readonly copies: CopyActions;
+  readonly #reached: Set<string> | undefined;
   readonly #world: TestLeader;
   readonly #target = new SimulatedTarget();
   readonly #disks = new Map<NodeId, SimulatedNode>();
@@ -71,7 +74,9 @@ export class Storage {
   /** The last inventory that each node has sent to the current leader. */
   readonly #reported = new Map<NodeId, string>();
 
-  constructor(world: TestLeader) {
+  constructor(world: TestLeader, reached?: Set<string>) {
+    this.#reached = reached;
+    this.copies = new CopyActions(world, this.#disks, this.#data);
     this.#world = world;
     this.users = new Users(world, this.#target);
     this.#mover = new SimulatedMover(world, this.#disks);
@@ -97,6 +102,7 @@ export class Storage {
     worker.onContainerChange = (item, state) => this.#trackContainer(nodeId, item, state);
     worker.accepts = ({ expectedVolumes = [] }) =>
       expectedVolumes.every(({ name, hasData, decidedAt }) => {
+        if (disk.unmounted.has(name)) return false;
         const mark = disk.marks.get(name);
         return disk.volumes.has(name) ? mark?.isSuperseded !== true || mark.at <= decidedAt : !hasData;
       });
@@ -210,6 +216,7 @@ export class Storage {
     for (const { change } of changes) {
       if (change.table === "task" && change.row?.status.state === "running")
         this.#trackUsedVolumes(change.row.serviceId, change.row);
+      if (change.table === "volume") for (const field of Object.keys(change.row ?? {})) this.#reached?.add(field);
       if (change.table === "service") this.#trackUsedVolumes(asId(change.id));
       if (change.table === "node" && (change.row?.status.state ?? "down") === "down")
         for (const { id } of state.tasksOfNode(asId(change.id))) this.#cutOff.add(id);
@@ -270,7 +277,8 @@ export class Storage {
   }
 
   #reportVolumes(nodeId: NodeId): boolean {
-    const { volumes: contents, containers, marks } = this.#getDisk(nodeId);
+    const disk = this.#getDisk(nodeId);
+    const { volumes: contents, containers, marks } = disk;
     for (const name of marks.keys()) if (!contents.has(name)) marks.delete(name);
     const mounted = [...containers.values()].flat();
     const volumes = [...contents].map(([name, version]): ReportedVolume => {
@@ -280,6 +288,8 @@ export class Storage {
         name,
         stack: getStack(name),
         content: version > 0 ? "data" : mounted.includes(name) ? "mounted" : "empty",
+        directoryId: disk.getDirectoryId(name),
+        ...(disk.unmounted.has(name) && { isUnmounted: true, content: "empty" }),
       };
     });
     const text = JSON.stringify(volumes);
@@ -294,8 +304,11 @@ export class Storage {
     const worker = this.#reachable.find(({ id }) => id === nodeId);
     if (worker === undefined) return noReply;
     switch (topic) {
-      case moveOperationChannel:
-        return this.#mover.run(nodeId, body as MoveOperation);
+      case moveOperationChannel: {
+        const reply = this.#mover.run(nodeId, body as MoveOperation);
+        if ((body as MoveOperation).kind === "install") this.copies.onInstalled(this.#getDisk(nodeId));
+        return reply;
+      }
       case standbyOperationChannel:
         return this.#standbys.run(nodeId, this.#getDisk(nodeId), body as StandbyOperation);
       case standbyCopyQuery.topic:
@@ -304,10 +317,12 @@ export class Storage {
         return this.#mover.getVersions(nodeId, (body as VolumesQuery).names).map(String);
       case missingPathsQuery.topic:
         return [];
-      case missingVolumesQuery.topic:
-        return (body as readonly VolumeIdentity[])
-          .map(({ name }) => name)
-          .filter((name) => !this.#getDisk(nodeId).volumes.has(name));
+      case missingVolumesQuery.topic: {
+        const disk = this.#getDisk(nodeId);
+        const isMissing = ({ name, directoryId = disk.getDirectoryId(name) }: VolumeIdentity): boolean =>
+          !disk.volumes.has(name) || directoryId !== disk.getDirectoryId(name);
+        return (body as readonly VolumeIdentity[]).filter(isMissing).map(({ name }) => name);
+      }
       case outsideDataQuery.topic:
         return { hasContainer: true };
       case volumeMarkQuery.topic: {
