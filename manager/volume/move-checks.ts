@@ -60,9 +60,14 @@ export function findServiceProblem(service: Service): string | undefined {
 
 /**
  * Checks whether the slot's volumes can be copied from their current node, regardless of the destination. Returns the
- * reason if they cannot.
+ * reason if they cannot. `mayShare` selects the other tasks that may keep using a volume.
  */
-export function findSourceProblem(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
+export function findSourceProblem(
+  view: View,
+  service: Service,
+  plan: Omit<MovePlan, "to">,
+  mayShare: (task: Task, name: string) => boolean = () => false,
+): string | undefined {
   const node = view.node(plan.from);
   if (node === undefined) return "the source node was removed from the swarm";
   const hostname = getHostname(node);
@@ -82,7 +87,7 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
     const copy = view.volume(volumeId(node.id, name));
     if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
-    const users = findMountingTasks(view, copy);
+    const users = findMountingTasks(view, copy).filter((task) => !mayShare(task, name));
     if (users.some(({ serviceId, canary }) => serviceId === service.id && canary !== undefined))
       return `volume ${name} on ${hostname} is also used by a canary task: promote the update or roll it back first`;
     const other = users.find((task) => !belongsToSlot(task, service, plan.slot));
