@@ -1,11 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {
-  clearAbandonmentFields,
   isAnonymousVolumeName,
   maxVolumesPerNode,
-  mayHoldLocalData,
   type ReportedVolume,
   type Volume,
   type VolumeInventory,
@@ -16,9 +13,19 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isLive } from "../../model/task/task.ts";
-import { getLastDecisionTime, isOutdatedCopy, type VolumeMark } from "../../model/volume/mark.ts";
+import {
+  getReservation,
+  isChosenCopy,
+  isChosenEmpty,
+  isDeletedCopy,
+  isOutdatedCopy,
+  isSuperseded,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
+import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
 import { createUserLookup, findMountingTasks, isReportAwaited, isUsedByService } from "../volume/copies.ts";
+import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**
  * Stores the list of volumes that a node reported. Writes only the volumes that have changed, so that a repeated report
@@ -43,65 +50,64 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
   for (const volume of volumes) {
     const before = draft.volume(volumeId(node.id, volume.name));
     if (before === undefined && --capacity < 0) continue;
-    const after = mergeReportedVolume(draft, before, volume, { node, storeId: inventory.storeId, now });
-    if (!isSame(after, before)) draft.put("volume", after);
-    if (after.mark !== undefined) applyMark(draft, after, after.mark, now);
-    stopTasksIfOutdated(draft, after.id, now);
+    const id = volumeId(node.id, volume.name);
+    const reported = { ...volume, id, nodeId: node.id, hostname: getHostname(node), storeId: inventory.storeId };
+    const event = before === undefined ? ({ kind: "record" } as const) : classifyReport(draft, before, reported);
+    if (event !== undefined) applyCopyEvent(draft, before ?? { ...reported, meta: newMeta(now) }, event);
+    const after = draft.volume(id);
+    if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);
+    stopTasksIfOutdated(draft, id, now);
   }
 }
 
 function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial = false }: VolumeInventory): void {
-  if (copy.reservedBy !== undefined) return;
-  // A copy that was chosen with --empty does not exist until a task creates it.
-  if (copy.isChosen === true && copy.content === "empty") {
-    if (createUserLookup(draft)(copy).length === 0) draft.drop("volume", copy.id);
+  if (getReservation(copy) !== undefined) return;
+  if (isChosenEmpty(copy)) {
+    if (createUserLookup(draft)(copy).length === 0) applyCopyEvent(draft, copy, { kind: "drop" });
     return;
   }
   // A volume that is missing from the report may still have its data. That is possible if the node now uses a
   // different volume store, or if the report is incomplete.
   if (belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name)) {
-    if (!mayHoldLocalData(copy) && copy.supersededAt === undefined) draft.drop("volume", copy.id);
+    if (!mayHoldLocalData(copy) && !isSuperseded(copy)) applyCopyEvent(draft, copy, { kind: "drop" });
     return;
   }
   // Keep the record of lost data, because the service would otherwise start with an empty volume.
   const isNeeded = copy.content === "data" && mayHoldLocalData(copy) && isUsedByService(draft, copy);
-  if (!isNeeded) draft.drop("volume", copy.id);
-  else if (copy.isDeleted !== true)
-    draft.put("volume", { ...omit(clearAbandonmentFields(copy), ["mark", "isUnmounted"]), isDeleted: true });
+  if (!isNeeded) applyCopyEvent(draft, copy, { kind: "drop" });
+  else if (!isDeletedCopy(copy)) applyCopyEvent(draft, copy, { kind: "delete" });
 }
 
 function belongsToOtherStore(copy: Volume, storeId: string): boolean {
   return copy.storeId !== undefined && copy.storeId !== storeId;
 }
 
-function mergeReportedVolume(
+/** Returns undefined if the record must stay as it is. */
+function classifyReport(
   draft: Draft,
-  before: Volume | undefined,
-  volume: ReportedVolume,
-  { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
-): Volume {
-  const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
-  if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
-  const after = { ...omit(before, ["stack", "mark", "isDeleted", "isUnmounted"]), ...volume, ...locationFields };
-  if (volume.isUnmounted === true) return { ...after, content: before.content };
-  if (volume.content === "data" && isRefilledByUser(draft, before)) return { ...after, isUnconfirmed: true };
+  before: Volume,
+  volume: ReportedVolume & { readonly storeId: string },
+): CopyEvent | undefined {
+  const report = { kind: "report", volume } as const;
+  if (volume.isUnmounted === true) return report;
+  if (volume.content === "data" && isRefilledByUser(draft, before)) return { ...report, isRefilled: true };
   // An empty volume does not take the place of data that was deleted or is in the node's previous volume store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
-  if (!isEmpty || !mayHoldLocalData(before)) return after;
-  if (belongsToOtherStore(before, storeId)) return before;
+  if (!isEmpty || !mayHoldLocalData(before)) return report;
+  if (belongsToOtherStore(before, volume.storeId)) return undefined;
   if (before.isUnmounted === true && before.content === "data" && isUsedByService(draft, before))
-    return { ...omit(before, ["isUnmounted"]), isDeleted: true };
+    return { kind: "blank-disk" };
   // The volume was not lost if a task runs on it. The report that lacked the volume was sent before a move or a restore
   // created the volume, or while the worker recreated the volume with other options.
   const isLost =
-    before.isDeleted === true && findMountingTasks(draft, before).every(({ status }) => status.state !== "running");
-  return isLost ? before : after;
+    isDeletedCopy(before) && findMountingTasks(draft, before).every(({ status }) => status.state !== "running");
+  return isLost ? undefined : report;
 }
 
 /** A copy that a move or a restore has just created can also appear as deleted, but it is then chosen or in use. */
 function isRefilledByUser(draft: Draft, copy: Volume): boolean {
-  const isIdle = copy.isChosen !== true && findMountingTasks(draft, copy).length === 0;
-  return copy.isDeleted === true && isIdle && mayHoldLocalData(copy) && isUsedByService(draft, copy);
+  const isIdle = !isChosenCopy(copy) && findMountingTasks(draft, copy).length === 0;
+  return isDeletedCopy(copy) && isIdle && mayHoldLocalData(copy) && isUsedByService(draft, copy);
 }
 
 /** Later decisions count up from a mark's time, so a node must not be able to use up the range of safe integers. */
@@ -109,25 +115,18 @@ const maxUnverifiedLeadMs = 365 * 24 * 3_600_000;
 
 /** Applies the decision that a node has stored for its copy. An unverified mark can only take that copy out of use. */
 function applyMark(draft: Draft, copy: Volume, mark: VolumeMark, now: Instant): void {
-  const { at, isSuperseded, isUnverified, replaces = [] } = mark;
-  if (isUnverified === true && (isSuperseded !== true || at > now + maxUnverifiedLeadMs)) return;
-  if (at > (copy.decidedAt ?? 0)) draft.put("volume", withDecision(copy, mark));
+  const { at, isUnverified, replaces = [] } = mark;
+  if (isUnverified === true && (mark.isSuperseded !== true || at > now + maxUnverifiedLeadMs)) return;
+  if (at > (copy.decidedAt ?? 0)) applyCopyEvent(draft, copy, { kind: "mark", mark });
   if (isUnverified === true || replaces.length === 0) return;
   // The nodes of the replaced copies may have been down at the time of the decision, so they may have no mark.
   for (const other of [...draft.volumesNamed(copy.name)]) {
     const isReplaced = other.storeId !== undefined && replaces.includes(other.storeId) && mayHoldLocalData(other);
     if (!isReplaced || at <= getLastDecisionTime(other)) continue;
-    draft.put("volume", withDecision(other, { at, isSuperseded: true, replacedBy: copy.hostname }));
+    applyCopyEvent(draft, other, { kind: "mark", mark: { at, isSuperseded: true, replacedBy: copy.hostname } });
     // After a state restore, the other node's report may still show that the data has moved back since then.
     if (draft.volumeReport(other.nodeId)?.isFromBackup !== true) stopTasksIfOutdated(draft, other.id, now);
   }
-}
-
-function withDecision(copy: Volume, { at, isSuperseded, replacedBy, replaces }: VolumeMark): Volume {
-  if (isSuperseded !== true)
-    return { ...omit(clearAbandonmentFields(copy), ["replaces"]), decidedAt: at, ...(replaces && { replaces }) };
-  const supersededAt = copy.supersededAt ?? at;
-  return { ...omit(copy, ["isChosen"]), supersededAt, decidedAt: at, ...(replacedBy && { replacedBy }) };
 }
 
 function stopTasksIfOutdated(draft: Draft, id: string, now: Instant): void {

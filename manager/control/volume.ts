@@ -1,16 +1,24 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import { precondition, SkeinError } from "../../base/error.ts";
 import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
-import { clearAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isDesiredAlive, markAbandoned, type Task } from "../../model/task/task.ts";
-import { getDecisionTime, isOutdatedCopy, recordReplacement, traceReplacements } from "../../model/volume/mark.ts";
+import {
+  getReservation,
+  getSuccessorHost,
+  isChosenEmpty,
+  isDeletedCopy,
+  isOutdatedCopy,
+  isOutOfUse,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
+import { getDecisionTime } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
@@ -18,6 +26,8 @@ import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
+import { listSuccessors, traceReplacements } from "../volume/replica-copies.ts";
+import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { storeInventory } from "./volume-report.ts";
@@ -40,7 +50,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const copies = requireCopies(draft, name, now);
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
-  if (existingCopy?.reservedBy !== undefined) throw precondition(describeReservedCopy(name, hostname));
+  if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start with an empty volume";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
@@ -55,7 +65,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const { rivals, kept = [] } = selectRivals(draft, { name, node, copies });
   const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
-  const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, { ...copy, decidedAt, replacedBy: hostname }, now));
+  const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, { decidedAt, successor: hostname }, now));
   for (const copy of otherCopies) redirectSharingReplicas(draft, copy, node.id);
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
@@ -64,10 +74,9 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     content: "empty",
     ...(storeId !== undefined && { storeId }),
   };
-  const hasNoRunningTask = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  const replacedCopies = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
-  const current = recordReplacement(draft, clearAbandonmentFields(chosenCopy), replacedCopies, decidedAt);
-  draft.put("volume", { ...current, ...(hasNoRunningTask && { isChosen: true }) });
+  const isRunning = findMountingTasks(draft, chosenCopy).some(({ status }) => status.state === "running");
+  const replaced = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
+  applyCopyEvent(draft, chosenCopy, { kind: "choose", isRunning, replaced, decidedAt });
   const keptWarnings = kept.map((copy) => `volume ${name} on ${copy.hostname} stays in use by another replica`);
   return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings, ...keptWarnings] };
 }
@@ -88,13 +97,16 @@ function selectRivals(
   const assign = (selected: typeof replicas): void => {
     for (const { service, slot } of selected) setVolumeNode(draft, service.id, slot, node.id);
   };
-  const isOldCopy = chosen?.replacedBy !== undefined && [...draft.servicesMounting(name)].some(hasSeveralReplicas);
+  const isOldCopy =
+    chosen !== undefined &&
+    getSuccessorHost(chosen) !== undefined &&
+    [...draft.servicesMounting(name)].some(hasSeveralReplicas);
   const versions = isOldCopy ? listSuccessors(copies, chosen) : listOutdatedPairs(draft, others, chosen);
   if (isOldCopy || versions.length > 0) {
     assign(versions.flatMap(listReplicasOn));
     return { rivals: versions };
   }
-  const kept = others.filter((copy) => copy.isStale !== true && listReplicasOn(copy).length > 0);
+  const kept = others.filter((copy) => !isOutOfUse(copy) && listReplicasOn(copy).length > 0);
   if (replicas.length > 0 && (chosen === undefined || listReplicasOn(chosen).length === 0)) {
     const withCopy = kept.flatMap(listReplicasOn);
     const withoutCopy = replicas.filter((replica) => !withCopy.includes(replica));
@@ -112,9 +124,11 @@ function selectRivals(
   return { rivals: others.filter((copy) => listReplicasOn(copy).length === 0), kept };
 }
 
-function warnAboutOldCopy({ name, hostname, replacedBy, content }: Volume): readonly string[] {
-  if (replacedBy === undefined || content === "empty") return [];
-  return [`volume ${name} on ${hostname} is an old copy, and lacks any later writes to the copy on ${replacedBy}`];
+function warnAboutOldCopy(copy: Volume): readonly string[] {
+  const { name, hostname, content } = copy;
+  const successor = getSuccessorHost(copy);
+  if (successor === undefined || content === "empty") return [];
+  return [`volume ${name} on ${hostname} is an old copy, and lacks any later writes to the copy on ${successor}`];
 }
 
 /** Returns the outdated copies that `chosen` has replaced, and the replacements of `chosen` if it is outdated. */
@@ -122,22 +136,12 @@ function listOutdatedPairs(draft: Draft, others: readonly Volume[], chosen: Volu
   if (chosen === undefined) return [];
   const isReplacedBy = (old: Volume, current: Volume): boolean =>
     isOutdatedCopy(old) &&
-    traceReplacements(draft, old).replaced.some(({ replacedBy }) => replacedBy === current.hostname);
+    traceReplacements(draft, old).replaced.some((copy) => getSuccessorHost(copy) === current.hostname);
   return others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
 }
 
 function hasSeveralReplicas({ spec, stoppedSlots = [] }: Service): boolean {
   return (spec.Mode.Replicated?.Replicas ?? 0) > 1 || stoppedSlots.length > 1;
-}
-
-/** Returns the copy that replaced `old`, the copy that replaced that copy, and so on. All belong to the same replica. */
-function listSuccessors(copies: readonly Volume[], old: Volume): readonly Volume[] {
-  const others = copies.filter((copy) => copy !== old);
-  const [next, rest] = [
-    others.filter(({ hostname }) => hostname === old.replacedBy),
-    others.filter(({ hostname }) => hostname !== old.replacedBy),
-  ];
-  return [...new Set(next.flatMap((copy) => [copy, ...listSuccessors(rest, copy)]))];
 }
 
 /** Abandons the copy of a volume on one node, so that no task waits for it. */
@@ -149,7 +153,7 @@ export function forgetVolume(
   const { name, nodeId } = command;
   const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
-  return { id: copy.id, warnings: abandonCopy(draft, { ...copy, decidedAt: getDecisionTime([copy], now) }, now) };
+  return { id: copy.id, warnings: abandonCopy(draft, copy, { decidedAt: getDecisionTime([copy], now) }, now) };
 }
 
 function requireCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {
@@ -159,7 +163,12 @@ function requireCopies(draft: Draft, name: string, now: Instant): readonly Volum
 }
 
 /** Abandons a volume copy, without deleting anything on the node. Returns a warning if the copy has data. */
-function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[] {
+function abandonCopy(
+  draft: Draft,
+  copy: Volume,
+  decision: { readonly decidedAt: Instant; readonly successor?: string },
+  now: Instant,
+): readonly string[] {
   const { name, hostname } = copy;
   for (const task of findMountingTasks(draft, copy).filter(isDesiredAlive)) {
     const service = draft.service(task.serviceId);
@@ -173,10 +182,9 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...markAbandoned(task), ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
-  const shouldDeleteRecord = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
-  if (shouldDeleteRecord) draft.drop("volume", copy.id);
-  else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
-  if (!mayHoldLocalData(copy) || copy.content === "empty" || copy.isDeleted === true) return [];
+  const shouldDeleteRecord = isDetached(draft, copy) || isChosenEmpty(copy);
+  applyCopyEvent(draft, copy, shouldDeleteRecord ? { kind: "drop" } : { kind: "abandon", ...decision });
+  if (!mayHoldLocalData(copy) || copy.content === "empty" || isDeletedCopy(copy)) return [];
   return [
     `the data of volume ${name} on ${hostname} has been abandoned and no longer affects task placement; no files were deleted`,
   ];
@@ -196,7 +204,7 @@ export function rejectRemovalWithData(
   const findUsers = createUserLookup(draft);
   const neededCopies = listCopies(draft, now).filter(
     (copy) =>
-      copy.nodeId === id && mayHoldLocalData(copy) && copy.isDeleted !== true && findUsers(copy).some(followsVolumes),
+      copy.nodeId === id && mayHoldLocalData(copy) && !isDeletedCopy(copy) && findUsers(copy).some(followsVolumes),
   );
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);

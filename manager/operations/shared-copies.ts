@@ -1,7 +1,8 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { followsVolumes } from "../volume/copies.ts";

@@ -1,17 +1,17 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
-import { clearAbandonmentFields, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isDesiredAlive } from "../../model/task/task.ts";
-import { getDecisionTime, recordReplacement } from "../../model/volume/mark.ts";
+import { getDecisionTime } from "../../model/volume/mark.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { findMountingTasks } from "../volume/copies.ts";
+import { applyCopyEvent } from "../volume/transitions.ts";
 import { redirectSharingReplicas, setVolumeNode } from "./shared-copies.ts";
 
 export interface VolumeSwitch {
@@ -45,24 +45,12 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   const replacedCopies = copies
     .filter(({ nodeId, content }) => nodeId !== to && content !== "remote")
     .filter((copy) => (from === undefined ? !isUsedByOthers(copy) : copy.nodeId === from));
-  for (const copy of replacedCopies) {
-    const decision = { supersededAt: copy.supersededAt ?? now, decidedAt, replacedBy: getHostname(node) };
-    if (copy.isDeleted === true) draft.drop("volume", copy.id);
-    else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true, ...decision });
-  }
+  for (const copy of replacedCopies)
+    applyCopyEvent(draft, copy, { kind: "replace", decidedAt, successor: getHostname(node), now });
   for (const name of names) {
-    const stored = draft.volume(volumeId(to, name));
-    const copy = recordReplacement(
-      draft,
-      {
-        ...(stored && omit(clearAbandonmentFields(stored), ["isDeleted", "isUnmounted", "directoryId"])),
-        ...createCopy(draft, node, name, now),
-      },
-      replacedCopies.filter((replaced) => replaced.name === name),
-      decidedAt,
-    );
-    // `isChosen` keeps the slot on this copy until a task has used it. The node may still report the volume as empty.
-    draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
+    const fresh = createCopy(draft, node, name, now);
+    const replaced = replacedCopies.filter((copy) => copy.name === name);
+    applyCopyEvent(draft, draft.volume(fresh.id) ?? fresh, { kind: "install", fresh, replaced, decidedAt });
   }
   for (const copy of replacedCopies) redirectSharingReplicas(draft, copy, to);
   setVolumeNode(draft, serviceId, slot, to);
@@ -71,18 +59,17 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
 /** Reserves the volume names on the node that receives the data, so that no task mounts an incomplete copy. */
 export function reserveVolumes(
   draft: Draft,
-  { id, volumes, from, to, movedFrom }: Pick<ActiveMove, "id" | "volumes" | "from" | "to"> & Pick<Volume, "movedFrom">,
+  { id, volumes, from, to, isMove }: Pick<ActiveMove, "id" | "volumes" | "from" | "to"> & { readonly isMove?: true },
   now: Instant,
 ): void {
   const target = requireRow(draft, "node", to);
-  const reservation = { reservedBy: id, ...(movedFrom !== undefined && { movedFrom }) };
   for (const name of volumes) {
     const stack = draft.volume(volumeId(from, name))?.stack;
     const copy = draft.volume(volumeId(to, name)) ?? {
       ...createCopy(draft, target, name, now),
       ...(stack !== undefined && { stack }),
     };
-    draft.put("volume", { ...copy, isStale: true, supersededAt: copy.supersededAt ?? now, ...reservation });
+    applyCopyEvent(draft, copy, { kind: "reserve", by: id, from: isMove && from, now });
   }
 }
 

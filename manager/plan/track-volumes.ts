@@ -1,22 +1,22 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import {
-  clearAbandonmentFields,
-  getAbandonmentFields,
-  isAnonymousVolumeName,
-  mayHoldLocalData,
-  type Volume,
-  volumeId,
-} from "../../model/cluster/volume.ts";
+import { isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
-import { getDecisionTime } from "../../model/volume/mark.ts";
+import {
+  getOldCopy,
+  getReservation,
+  isChosenCopy,
+  isDeletedCopy,
+  isOutOfUse,
+  isSuperseded,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
 import type { Draft } from "../store/draft.ts";
 import { inferUnreportedCopies } from "../volume/compat/unreported-copies.ts";
 import {
@@ -31,6 +31,7 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import { findMoveSource } from "../volume/move-checks.ts";
+import { applyCopyEvent } from "../volume/transitions.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
 /**
@@ -66,9 +67,9 @@ function updateCopiesForService(draft: Draft, service: Service, now: Instant): v
   if (!hadVolumes && service.removedAt === undefined) return;
   // Drop the records that exist only for the sake of a service, so that a new deployment starts fresh.
   for (const copy of draft.find("volume", "absent", "yes")) {
-    const isNeeded = copy.isDeleted === true ? isUsedByService(draft, copy) : service.removedAt === undefined;
-    if (!isNeeded && (copy.isDeleted === true || createUserLookup(draft)(copy).length === 0))
-      draft.drop("volume", copy.id);
+    const isNeeded = isDeletedCopy(copy) ? isUsedByService(draft, copy) : service.removedAt === undefined;
+    if (!isNeeded && (isDeletedCopy(copy) || createUserLookup(draft)(copy).length === 0))
+      applyCopyEvent(draft, copy, { kind: "drop" });
   }
 }
 
@@ -87,12 +88,11 @@ function hasRun({ status: { runningAt, exitCode } }: Task): boolean {
 function recordPossibleWrites(draft: Draft, task: Task, node: Node, now: Instant): boolean {
   const service = hasNodeVolumes(task.spec) ? draft.service(task.serviceId) : undefined;
   if (service === undefined || !followsVolumes(service)) return false;
-  for (const copy of inferCopies(draft, task, { node, now })) draft.put("volume", copy);
+  for (const copy of inferCopies(draft, task, { node, now })) applyCopyEvent(draft, copy, { kind: "record" });
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     // The node may have reported the volume as empty while it prepared the task.
-    if (copy?.content === "empty" && copy.supersededAt === undefined)
-      draft.put("volume", { ...copy, content: "mounted" });
+    if (copy?.content === "empty" && !isSuperseded(copy)) applyCopyEvent(draft, copy, { kind: "mount" });
   }
   return true;
 }
@@ -107,10 +107,9 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
-    if (copy === undefined || copy.supersededAt !== undefined) continue;
-    if (copy.isChosen !== true && copy.isStale !== true && copy.isDeleted !== true) continue;
-    const decision = copy.isStale === true && { decidedAt: getDecisionTime([copy], now), replaces: [] };
-    draft.put("volume", { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), ...decision });
+    if (copy === undefined || isSuperseded(copy)) continue;
+    if (isChosenCopy(copy) || isOutOfUse(copy) || isDeletedCopy(copy))
+      applyCopyEvent(draft, copy, { kind: "run", now });
   }
 }
 
@@ -121,7 +120,8 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
   for (const service of services) {
-    for (const copy of inferUnreportedCopies(draft, service, { now, findNode })) draft.put("volume", copy);
+    for (const copy of inferUnreportedCopies(draft, service, { now, findNode }))
+      applyCopyEvent(draft, copy, { kind: "record" });
   }
 }
 
@@ -164,7 +164,7 @@ function dropNeverCreatedCopies(draft: Draft, id: NodeId): void {
     const isOnHost = copy.storeId === report.storeId && copy.hostname === report.firstHostname;
     const hasLeft = copy.nodeId !== id && (draft.node(copy.nodeId)?.status.state ?? "down") === "down";
     if (isOnHost && hasLeft && copy.content === "mounted" && !isAnonymousVolumeName(copy.name))
-      draft.drop("volume", copy.id);
+      applyCopyEvent(draft, copy, { kind: "drop" });
   }
 }
 
@@ -174,15 +174,16 @@ function dropNeverCreatedCopies(draft: Draft, id: NodeId): void {
  */
 function recordLostSource(draft: Draft, before: Volume | undefined, after: Volume | undefined): void {
   const hasCurrentData = (copy: Volume | undefined): boolean =>
-    copy?.content === "data" && mayHoldLocalData(copy) && copy.isDeleted !== true;
-  const wasMoved = after?.expiresAt !== undefined;
+    copy?.content === "data" && mayHoldLocalData(copy) && !isDeletedCopy(copy);
+  const wasMoved = getOldCopy(after)?.expiry !== undefined;
   if (before === undefined || !hasCurrentData(before) || wasMoved) return;
   const wasRecreated = before.directoryId !== undefined && before.directoryId !== after?.directoryId;
   if (hasCurrentData(after) && !wasRecreated) return;
   for (const copy of [...draft.volumesNamed(before.name)]) {
     const from = findMoveSource(draft, copy);
-    if (from === undefined || copy.lostSource !== undefined) continue;
-    draft.put("volume", { ...copy, lostSource: (draft.volume(volumeId(from, copy.name)) ?? before).hostname });
+    if (from === undefined || getReservation(copy)?.lostHost !== undefined) continue;
+    const { hostname } = draft.volume(volumeId(from, copy.name)) ?? before;
+    applyCopyEvent(draft, copy, { kind: "lose-source", hostname });
   }
 }
 
@@ -214,33 +215,17 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
       const message = "the node rejoined the swarm with a new ID";
       draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
     }
-    const formerNodeIds = [previous.nodeId, ...(current.formerNodeIds ?? []), ...(previous.formerNodeIds ?? [])];
-    draft.drop("volume", previous.id);
-    draft.put("volume", {
-      ...withLatestDecision(current, previous),
-      meta: { ...current.meta, createdAt: previous.meta.createdAt },
-      formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
-    });
+    applyCopyEvent(draft, previous, { kind: "drop" });
+    applyCopyEvent(draft, current, { kind: "rejoin", previous });
   }
 }
-
-/** The new record has only the decision that the host had stored, which may be older or newer than the cluster's. */
-function withLatestDecision(current: Volume, previous: Volume): Volume {
-  const { decidedAt, replaces } = previous;
-  if ((current.decidedAt ?? 0) > (decidedAt ?? 0)) return current;
-  const decision = { ...(decidedAt !== undefined && { decidedAt }), ...(replaces !== undefined && { replaces }) };
-  const base = decidedAt === undefined ? current : clearAbandonmentFields(current);
-  return { ...base, ...decision, ...getAbandonmentFields(previous) };
-}
-
-const maxPreviousNodeIds = 8;
 
 /**
  * Whether two records with the same volume name and hostname describe the same copy. If the volume store IDs cannot be
  * compared, the records match only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
-  if (previous.isDeleted === true && current.content !== "data") return false;
+  if (isDeletedCopy(previous) && current.content !== "data") return false;
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
 }
 
@@ -252,10 +237,10 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   const findUsers = createUserLookup(draft);
   for (const copy of copies) {
     // Keep the record of an outdated copy, so that the copy is still recognized as outdated if the host rejoins.
-    if (copy.supersededAt !== undefined && copy.content !== "empty") continue;
+    if (isSuperseded(copy) && copy.content !== "empty") continue;
     const users = findUsers(copy);
     const isIrrelevantToPlacement = users.length > 0 && !users.some(followsVolumes);
-    if (!mayHoldLocalData(copy) || isIrrelevantToPlacement) draft.drop("volume", copy.id);
+    if (!mayHoldLocalData(copy) || isIrrelevantToPlacement) applyCopyEvent(draft, copy, { kind: "drop" });
   }
 }
 

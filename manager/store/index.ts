@@ -12,6 +12,7 @@ import { getRequestedService, listActiveSpecs } from "../../model/release/hold.t
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { holdsAddresses, type Task } from "../../model/task/task.ts";
+import { isChosenEmpty, isDeletedCopy, isSuperseded } from "../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
@@ -81,10 +82,10 @@ export const indexes = {
     name: (volume) => volume.name,
     node: (volume) => volume.nodeId,
     host: (volume) => `${volume.hostname}/${volume.name}`,
-    superseded: (volume) => (volume.supersededAt === undefined ? undefined : "yes"),
+    superseded: (volume) => (isSuperseded(volume) ? "yes" : undefined),
     unmarked: (volume) => (getMissingMark(volume) === undefined ? undefined : "yes"),
     /** Records of volumes that were deleted, or that a user has chosen and a task has yet to create. */
-    absent: ({ isDeleted, isChosen, content }) => (isDeleted || (isChosen && content === "empty") ? "yes" : undefined),
+    absent: (volume) => (isDeletedCopy(volume) || isChosenEmpty(volume) ? "yes" : undefined),
   },
   volumeReport: {},
   ...featureIndexes,

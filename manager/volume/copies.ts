@@ -14,6 +14,7 @@ import { type ConfiguredService, getMode, type Service } from "../../model/servi
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
+import { isDeletedCopy, isOutOfUse } from "../../model/volume/copy-state.ts";
 
 /**
  * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
@@ -93,7 +94,7 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
 export function getAvailability(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
   if (node === undefined) return "removed";
-  if (copy.isDeleted === true || copy.isUnmounted === true) return "missing";
+  if (isDeletedCopy(copy) || copy.isUnmounted === true) return "missing";
   const storeId = view.volumeReport(node.id)?.storeId;
   if (copy.storeId !== undefined && storeId !== undefined && copy.storeId !== storeId) return "missing";
   return node.status.state === "ready" ? "available" : "unreachable";
@@ -196,7 +197,7 @@ export function getVolumeStoreBinding(
   if (report === undefined) return {};
   const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
     const copy = view.volume(volumeId(nodeId, name));
-    return { name, hasData: copy?.content === "data" && copy.isStale !== true, decidedAt: copy?.decidedAt ?? 0 };
+    return { name, hasData: copy?.content === "data" && !isOutOfUse(copy), decidedAt: copy?.decidedAt ?? 0 };
   });
   return { volumeStoreId: report.storeId, expectedVolumes };
 }

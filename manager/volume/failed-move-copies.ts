@@ -3,6 +3,7 @@ import type { Volume } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { getOldCopy, getReservation } from "../../model/volume/copy-state.ts";
 import { isDetached } from "./copies.ts";
 import { describeMovedCopy, formatUseCommand } from "./hints.ts";
 import { findLostSource } from "./move-checks.ts";
@@ -19,7 +20,8 @@ interface FailedMoveCopy {
 export function listFailedMoveCopies(view: View, service: Service): readonly FailedMoveCopy[] {
   if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return [];
   const isKept = (copy: Volume): boolean =>
-    copy.copiedAt !== undefined || (copy.movedFrom !== undefined && findLostSource(view, copy) !== undefined);
+    getOldCopy(copy)?.completeAt !== undefined ||
+    (getReservation(copy)?.from !== undefined && findLostSource(view, copy) !== undefined);
   const keptCopies = [...view.supersededVolumes()].filter((copy) => isKept(copy) && !isDetached(view, copy));
   return [...Map.groupBy(keptCopies, ({ nodeId }) => nodeId)].flatMap(([nodeId, copies]) =>
     [...new Set([...listSlots(view, service), ...(service.stoppedSlots ?? [])])].flatMap((slot): FailedMoveCopy[] => {
@@ -35,7 +37,7 @@ export function listFailedMoveCopies(view: View, service: Service): readonly Fai
 export function describeFailedMoveCopy({ spec }: Service, { kept, missing }: FailedMoveCopy): string {
   const [first] = kept;
   const data =
-    first.copiedAt === undefined || missing.length > 0
+    getOldCopy(first)?.completeAt === undefined || missing.length > 0
       ? `the data that a failed move may have left on ${first.hostname}`
       : `the data in ${describeMovedCopy(first)}`;
   const limit = missing.length === 0 ? "" : `, which does not include volume ${missing.join(" or ")}`;

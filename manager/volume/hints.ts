@@ -1,13 +1,24 @@
 import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isOutdatedCopy, listReplacements, traceReplacements } from "../../model/volume/mark.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getRetirementTime,
+  getSuccessorHost,
+  isDeletedCopy,
+  isOutdatedCopy,
+  isOutOfUse,
+  isPermanentOldCopy,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
 import { isComplete } from "../../model/volume/standby.ts";
 import { getAvailability, isDetached } from "./copies.ts";
+import { listReplacements, traceReplacements } from "./replica-copies.ts";
 
 /* The advice for a task that waits for its volume data. Fixes that keep data come first. */
 
@@ -42,14 +53,14 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const volumes = names.join(" ");
   const copies = [...view.volumesNamed(names[0] ?? "")].filter(
     (copy) =>
-      copy.replacedBy === hostname &&
-      copy.reservedBy === undefined &&
+      getSuccessorHost(copy) === hostname &&
+      getReservation(copy) === undefined &&
       copy.content === "data" &&
       getAvailability(view, copy) === "available" &&
       !isPartlyMoved(view, copy, names),
   );
-  const movedCopy = copies.find(({ copiedAt }) => copiedAt !== undefined);
-  const oldCopy = copies.find(({ copiedAt }) => copiedAt === undefined);
+  const movedCopy = copies.find((copy) => getOldCopy(copy)?.completeAt !== undefined);
+  const oldCopy = copies.find((copy) => getOldCopy(copy)?.completeAt === undefined);
   const restore =
     lost.hasOtherData === true ? `backup restore ${serviceName}` : `service recover ${serviceName} --from-backup`;
   const fixes = [
@@ -73,7 +84,9 @@ export function formatLostDataHint(view: View, lost: LostData): string {
 function listCleanupFixes(view: View, { names, serviceName }: LostData): readonly string[] {
   const move = view.serviceByName(serviceName)?.move;
   if (move?.stoppedAt === undefined) return [];
-  const copy = names.flatMap((name) => [...view.volumesNamed(name)]).find(({ reservedBy }) => reservedBy === move.id);
+  const copy = names
+    .flatMap((name) => [...view.volumesNamed(name)])
+    .find((each) => getReservation(each)?.by === move.id);
   if (copy === undefined || isDetached(view, copy)) return [];
   return [`wait until ${copy.hostname} is up and has checked whether a failed move left a complete copy there`];
 }
@@ -81,7 +94,7 @@ function listCleanupFixes(view: View, { names, serviceName }: LostData): readonl
 /** Returns a clause that says what happened to the copy, followed by the fix that brings the copy back. */
 export function describeDetachedCopy(view: View, copy: Volume): string {
   const hostname = copy.hostname || copy.nodeId;
-  if (copy.isDeleted === true)
+  if (isDeletedCopy(copy))
     return `was deleted on ${hostname}; stop the service, create the volume there and restore its files`;
   if (getAvailability(view, copy) === "removed")
     return `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`;
@@ -90,22 +103,25 @@ export function describeDetachedCopy(view: View, copy: Volume): string {
 }
 
 /** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
-export function isPartlyMoved(view: View, { nodeId, copiedAt }: Volume, names: readonly string[]): boolean {
-  return names.some((name) => view.volume(volumeId(nodeId, name))?.copiedAt !== copiedAt);
+export function isPartlyMoved(view: View, copy: Volume, names: readonly string[]): boolean {
+  return names.some(
+    (name) => getOldCopy(view.volume(volumeId(copy.nodeId, name)))?.completeAt !== getOldCopy(copy)?.completeAt,
+  );
 }
 
 /** The command names all volumes of the failed move, because a task cannot start if they are on different nodes. */
-export function formatUseMovedCopy(view: View, { nodeId, hostname, copiedAt, replacedBy, stack }: Volume): string {
+export function formatUseMovedCopy(view: View, moved: Volume): string {
+  const { nodeId, hostname, stack } = moved;
   const names = [...view.volumes()]
-    .filter((copy) => copy.nodeId === nodeId && copy.copiedAt === copiedAt)
-    .filter((copy) => copy.replacedBy === replacedBy && copy.stack === stack)
+    .filter((copy) => copy.nodeId === nodeId && getOldCopy(copy)?.completeAt === getOldCopy(moved)?.completeAt)
+    .filter((copy) => getSuccessorHost(copy) === getSuccessorHost(moved) && copy.stack === stack)
     .map(({ name }) => name);
   return `"skein volume use ${names.sort().join(" ")} --node ${hostname}"`;
 }
 
 /** Includes the time, because the task may have run on the source again since the move failed. */
-export function describeMovedCopy({ hostname, copiedAt = 0 }: Volume): string {
-  return `the complete copy from ${new Date(copiedAt).toISOString()} that a failed move left on ${hostname}`;
+export function describeMovedCopy(copy: Volume): string {
+  return `the complete copy from ${new Date(getRetirementTime(copy) ?? 0).toISOString()} that a failed move left on ${copy.hostname}`;
 }
 
 function listStandbyFixes(view: View, lost: LostData): readonly string[] {
@@ -150,7 +166,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
   const remaining = copies.filter(mayHoldLocalData);
   const replacement = copies
-    .filter(({ isStale }) => isStale === true)
+    .filter(isOutOfUse)
     .flatMap((copy) => listReplacements(view, copy))
     .find((copy) => getAvailability(view, copy) === "available");
   if (replacement === undefined || remaining[0] === undefined) return undefined;
@@ -166,7 +182,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
 export function formatRemoveCopyHint(copy: Volume): string {
   const hint = `if its data is not needed, remove its exited containers and run "docker volume rm ${copy.name}" on that node`;
   return isPermanentOldCopy(copy)
-    ? `${hint} (this copy may be the only record of the last writes before the switch to ${copy.replacedBy})`
+    ? `${hint} (this copy may be the only record of the last writes before the switch to ${getSuccessorHost(copy)})`
     : hint;
 }
 
@@ -185,13 +201,14 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
 export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
   const [first] = copies;
   const { replaced, current } = traceReplacements(view, first);
-  const { hostname: newestHost, replacedBy } = replaced.at(-1) ?? first;
+  const newest = replaced.at(-1) ?? first;
+  const successor = getSuccessorHost(newest);
   const subject = `volume ${copies.map((copy) => copy.name).join(", ")} on ${first.hostname}`;
-  const cause = replacedBy === undefined ? "was abandoned" : `was replaced by the copy on ${replacedBy}`;
+  const cause = successor === undefined ? "was abandoned" : `was replaced by the copy on ${successor}`;
   const fix =
-    replacedBy === undefined || current !== undefined
-      ? `to use the current data, run "${formatUseCommand(copies, replacedBy ?? "NODE")}"`
-      : `connect ${replacedBy} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, newestHost)}"`;
+    successor === undefined || current !== undefined
+      ? `to use the current data, run "${formatUseCommand(copies, successor ?? "NODE")}"`
+      : `connect ${successor} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, newest.hostname)}"`;
   return `${subject} is outdated: it ${cause} before the cluster was recovered from an older state; ${fix}`;
 }
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isAnonymousVolumeName, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getVolumeStoreId } from "../../model/compat/nodes.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
@@ -10,7 +10,13 @@ import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
-import { isOutdatedCopy } from "../../model/volume/mark.ts";
+import {
+  getCopyState,
+  isChosenCopy,
+  isOutdatedCopy,
+  isOutOfUse,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   expandVolumeName,
@@ -44,7 +50,7 @@ export type VolumeLocation =
   /** `isBrief` is true if the wait will end without user action. */
   | { readonly kind: "wait"; readonly reason: string; readonly isBrief?: boolean };
 
-/** One volume that a replica slot mounts, with its copies on all nodes. Stale copies are excluded. */
+/** One volume that a replica slot mounts, with its copies on all nodes. Copies that are out of use are excluded. */
 interface MountedVolume {
   readonly source: string;
   /**
@@ -134,7 +140,7 @@ export class VolumeLocator {
     if (node === undefined) return false;
     const task = { ...getNextTask(getServingService(this.#service), slot), spec: this.#spec };
     const names = getVolumeNames(task, getTemplateNode(nodeId, node));
-    if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
+    if (names.some((name) => isOutOfUse(this.#view.volume(volumeId(nodeId, name))))) return false;
     const report = this.#view.volumeReport(nodeId);
     const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
     return !isComplete || names.some(isAnonymousVolumeName);
@@ -162,7 +168,7 @@ export class VolumeLocator {
       onNode.every(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)),
     );
     const candidates = allowedCopySets.length > 0 ? allowedCopySets : completeCopySets;
-    const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
+    const chosen = candidates.filter((onNode) => onNode.some(isChosenCopy));
     const [first, second] = chosen.length > 0 ? chosen : candidates;
     if (first === undefined) {
       const locationDescriptions = volumes.map(
@@ -270,7 +276,7 @@ export class VolumeLocator {
       const [outdated, ...more] = copies.filter(isOutdatedCopy);
       if (outdated !== undefined)
         return { kind: "wait", reason: explainOutdatedCopies(this.#view, [outdated, ...more]) };
-      const unconfirmed = copies.filter(({ isUnconfirmed }) => isUnconfirmed === true);
+      const unconfirmed = copies.filter((each) => getCopyState(each).kind === "unconfirmed");
       if (unconfirmed.length > 0) return { kind: "wait", reason: explainUnconfirmedCopies(unconfirmed, copy.hostname) };
       const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
@@ -320,7 +326,7 @@ export class VolumeLocator {
     const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
     if (known !== undefined) return known;
     const copies = this.#getCopies(source, slot)
-      .filter((copy) => copy.isStale !== true && !this.#belongsToOtherService(copy))
+      .filter((copy) => !isOutOfUse(copy) && !this.#belongsToOtherService(copy))
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
     const mounted = { source, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };
@@ -335,7 +341,7 @@ export class VolumeLocator {
     // node.
     const isEffectivelyEmpty = (copy: Volume): boolean =>
       copy.content === "mounted" &&
-      copy.isChosen !== true &&
+      !isChosenCopy(copy) &&
       copy.storeId !== undefined &&
       getAvailability(this.#view, copy) === "available";
     const writtenCopies = isExclusive ? copiesWithData.filter((copy) => !isEffectivelyEmpty(copy)) : copiesWithData;

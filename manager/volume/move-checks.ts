@@ -1,7 +1,7 @@
 import { never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isPermanentOldCopy, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasCapability } from "../../model/compat/capabilities.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
@@ -14,6 +14,13 @@ import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
+import {
+  getOldCopy,
+  getReservation,
+  isOutOfUse,
+  isPermanentOldCopy,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { listCompleteStandbys } from "../../model/volume/standby.ts";
@@ -85,7 +92,7 @@ export function findSourceProblem(
     return "an unfinished update changes the service's volumes: complete the update or roll it back first";
   for (const name of plan.volumes) {
     const copy = view.volume(volumeId(node.id, name));
-    if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")
+    if (copy === undefined || isOutOfUse(copy) || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
     const users = findMountingTasks(view, copy).filter((task) => !mayShare(task, name));
     if (users.some(({ serviceId, canary }) => serviceId === service.id && canary !== undefined))
@@ -139,17 +146,20 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
     const copy = view.volume(volumeId(node.id, name));
     const subject = `volume ${name} on ${hostname}`;
     if (moveId !== undefined) {
-      if (copy?.reservedBy === moveId && getAvailability(view, copy) !== "missing") continue;
+      if (copy !== undefined && getReservation(copy)?.by === moveId && getAvailability(view, copy) !== "missing")
+        continue;
       return `${subject} is no longer reserved for this move`;
     }
     if (copy === undefined) continue;
     if (copy.isUnmounted === true) return `the disk of ${subject} is not mounted`;
-    if (copy.reservedBy !== undefined)
+    if (getReservation(copy) !== undefined)
       return `${subject} is reserved by another move, or is being cleaned up: retry later`;
     if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;
-    const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !mayHoldLocalData(copy));
+    const isDisposable =
+      getOldCopy(copy)?.expiry !== undefined || (copy.content === "empty" && !mayHoldLocalData(copy));
     const isRenamed =
-      isPermanentOldCopy(copy) && (copy.copiedAt !== undefined || renamesOldCopies(view, service, plan.slot, node));
+      isPermanentOldCopy(copy) &&
+      (getOldCopy(copy)?.completeAt !== undefined || renamesOldCopies(view, service, plan.slot, node));
     if (!isDisposable && !isRenamed) return `${subject} already exists: ${formatRemoveCopyHint(copy)}`;
   }
   return undefined;
@@ -174,25 +184,27 @@ export function listOldCopiesToKeep(
 ): readonly string[] {
   return volumes.filter((name) => {
     const copy = view.volume(volumeId(to, name));
-    const isNewer = copy?.expiresAt !== undefined && (copy.supersededAt ?? 0) > capturedAt;
+    const old = getOldCopy(copy);
+    const isNewer = old?.expiry !== undefined && old.since > capturedAt;
     return copy !== undefined && (isPermanentOldCopy(copy) || isNewer);
   });
 }
 
 /** Returns the move that has reserved the copy, unless its service has started another move since then. */
-export function findReservingMove(view: View, { reservedBy }: Volume): Service["move"] {
-  return reservedBy === undefined ? undefined : [...view.services()].find(({ move }) => move?.id === reservedBy)?.move;
+export function findReservingMove(view: View, copy: Volume): Service["move"] {
+  const id = getReservation(copy)?.by;
+  return id === undefined ? undefined : [...view.services()].find(({ move }) => move?.id === id)?.move;
 }
 
-/** Returns the source node of the move that has reserved the copy. Earlier versions did not store `movedFrom`. */
+/** Returns the source node of the move that has reserved the copy. */
 export function findMoveSource(view: View, reserved: Volume): NodeId | undefined {
-  return reserved.movedFrom ?? findReservingMove(view, reserved)?.from;
+  return getReservation(reserved)?.from ?? findReservingMove(view, reserved)?.from;
 }
 
 /** Returns all copies of the same reservation. They are kept or deleted together, because a task needs all of them. */
 export function listReservedTogether(view: View, copy: Volume): readonly Volume[] {
-  if (copy.movedFrom === undefined) return [copy];
-  return [...view.volumes()].filter(({ reservedBy }) => reservedBy === copy.reservedBy);
+  if (getReservation(copy)?.from === undefined) return [copy];
+  return [...view.volumes()].filter((other) => getReservation(other)?.by === getReservation(copy)?.by);
 }
 
 /**
@@ -207,7 +219,8 @@ export function findLostSource(view: View, installed: Volume): string | undefine
 
 function findLostSourceOfCopy(view: View, installed: Volume): string | undefined {
   const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
-  if (installed.lostSource !== undefined) return installed.lostSource;
+  const lostHost = getReservation(installed)?.lostHost;
+  if (lostHost !== undefined) return lostHost;
   const from = findMoveSource(view, installed);
   const source = from === undefined ? undefined : view.volume(volumeId(from, installed.name));
   const copies = [...view.volumesNamed(installed.name)];

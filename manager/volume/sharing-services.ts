@@ -1,9 +1,10 @@
 import type { View } from "../../model/cluster/view.ts";
-import { mayHoldLocalData, volumeId } from "../../model/cluster/volume.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeName } from "../../model/node/description.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { followsVolumes } from "./copies.ts";

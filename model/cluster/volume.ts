@@ -1,11 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { VolumeMark } from "../volume/mark.ts";
 import type { Meta } from "./meta.ts";
 
 /**
- * One node's copy of a named volume. See docs/guides/volumes.md for how these copies determine where tasks are placed.
+ * One node's copy of a named volume. Read its state with `getCopyState`, and change it with `applyCopyEvent`.
  */
 export interface Volume extends ReportedVolume {
   /** See `volumeId`. */
@@ -24,7 +23,7 @@ export interface Volume extends ReportedVolume {
   readonly storeId?: string;
   /** The node ids that the same host had before it left the swarm and rejoined, newest first. */
   readonly formerNodeIds?: readonly NodeId[];
-  /** True if a user has marked this copy of the volume as abandoned. The scheduler then ignores it. */
+  /** True if the copy is abandoned, old or reserved. No task then follows it. */
   readonly isStale?: boolean;
   /**
    * True if a user has selected this copy of the volume for future tasks. The copy may be empty or may not exist yet.
@@ -73,44 +72,6 @@ export interface Volume extends ReportedVolume {
   readonly replacedBy?: string;
   /** The store IDs of the copies whose place this copy took. A failed node cannot mark its own copy as superseded. */
   readonly replaces?: readonly string[];
-}
-
-export const reservationFields = ["reservedBy", "movedFrom", "lostSource"] as const;
-
-const abandonmentFields = [
-  "isStale",
-  "supersededAt",
-  ...reservationFields,
-  "expiresAt",
-  "fingerprint",
-  "keptFor",
-  "copiedAt",
-  "replacedBy",
-  "isUnconfirmed",
-] as const;
-
-/**
- * Clears the fields that mark a volume copy as abandoned. Tasks can then mount the copy, and it is not deleted
- * automatically.
- */
-export function clearAbandonmentFields(copy: Volume): Volume {
-  return omit(copy, abandonmentFields);
-}
-
-/**
- * Returns the fields that mark a volume copy as abandoned. `reservedBy` is left out, because a reservation is valid
- * only for the node ID that it was made for.
- */
-export function getAbandonmentFields(copy: Volume): Partial<Volume> {
-  const { isStale, supersededAt, expiresAt, fingerprint, keptFor, copiedAt, replacedBy } = copy;
-  return {
-    ...(copiedAt !== undefined && { copiedAt }),
-    ...(keptFor !== undefined && { keptFor }),
-    ...(replacedBy !== undefined && { replacedBy }),
-    ...(isStale === true && { isStale }),
-    ...(supersededAt !== undefined && { supersededAt }),
-    ...(expiresAt !== undefined && fingerprint !== undefined && { expiresAt, fingerprint }),
-  };
 }
 
 export interface ReportedVolume {
@@ -174,18 +135,6 @@ export function volumeId(nodeId: NodeId, name: string): string {
 /** Engines name anonymous volumes with 64 hexadecimal digits. Nodes do not report anonymous volumes. */
 export function isAnonymousVolumeName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
-}
-
-/** Returns whether this copy of the volume may contain node-local data and has not been abandoned. */
-export function mayHoldLocalData({ content, isStale, isChosen }: Volume): boolean {
-  return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
-}
-
-/** Whether a failover or a restore has replaced this copy. It may have writes that no other copy has. */
-export function isPermanentOldCopy(copy: Volume): boolean {
-  const isReplaced = copy.replacedBy !== undefined && copy.supersededAt !== undefined && copy.isStale === true;
-  const hasFiles = (copy.content === "data" || copy.content === "mounted") && copy.isDeleted !== true;
-  return isReplaced && hasFiles && copy.expiresAt === undefined;
 }
 
 export interface UsageRequest {

@@ -4,7 +4,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume, volumeId } from "../../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
@@ -13,7 +13,13 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
-import { isOutdatedCopy, listReplacements } from "../../../model/volume/mark.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getSuccessorHost,
+  isOutdatedCopy,
+  mayHoldLocalData,
+} from "../../../model/volume/copy-state.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -35,6 +41,7 @@ import {
   formatUseMovedCopy,
   isPartlyMoved,
 } from "../../volume/hints.ts";
+import { listReplacements } from "../../volume/replica-copies.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -325,9 +332,9 @@ function describeNewerOldCopies(view: View, replica: Replica, time: number): rea
   const oldCopies = lostCopies.flatMap(({ name, hostname }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>
-        copy.replacedBy === hostname &&
+        getSuccessorHost(copy) === hostname &&
         copy.content === "data" &&
-        (copy.copiedAt ?? copy.supersededAt ?? 0) > time &&
+        (getOldCopy(copy)?.completeAt ?? getOldCopy(copy)?.since ?? 0) > time &&
         !isPartlyMoved(view, copy, lostNames) &&
         isReachable(view, copy),
     ),
@@ -336,11 +343,11 @@ function describeNewerOldCopies(view: View, replica: Replica, time: number): rea
     const names = copies.map(({ name }) => name);
     const [first] = copies;
     const cause =
-      first?.copiedAt === undefined
-        ? `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${new Date(first?.supersededAt ?? 0).toISOString()}, after the backup was made`
+      first === undefined || getOldCopy(first)?.completeAt === undefined
+        ? `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${new Date(getOldCopy(first)?.since ?? 0).toISOString()}, after the backup was made`
         : `${describeMovedCopy(first)} is newer than the backup`;
     const command =
-      first?.copiedAt === undefined
+      first === undefined || getOldCopy(first)?.completeAt === undefined
         ? `"skein volume use ${names.join(" ")} --node ${hostname}"`
         : formatUseMovedCopy(view, first);
     return `${cause}: to use that copy instead, run ${command}`;
@@ -391,14 +398,14 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
     return `the shared volume ${shared.name} was already recovered on ${shared.hostname}: use that node`;
   const conflictingVolume = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
-    if (copy?.reservedBy !== undefined || copy?.isUnmounted === true) return true;
+    if (getReservation(copy) !== undefined || copy?.isUnmounted === true) return true;
     if (recoveredCopies.some(({ id }) => id === copy?.id)) return false;
     return copy?.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available";
   });
   if (conflictingVolume === undefined) return undefined;
   const { name } = conflictingVolume;
   const copy = assertPresent(view.volume(volumeId(node.id, name)), "the conflicting copy");
-  if (copy.reservedBy !== undefined) return `volume ${name} is being moved to it`;
+  if (getReservation(copy) !== undefined) return `volume ${name} is being moved to it`;
   if (copy.isUnmounted === true)
     return `the disk of volume ${name} is not mounted there: mount a new disk, or remove the volume`;
   // Abandoning a copy that is in use would make its replicas run on the restored data instead of their own data.

@@ -1,19 +1,13 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import type { SkeinError } from "../../../base/error.ts";
-import { precondition } from "../../../base/error.ts";
+import { precondition, type SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
-import {
-  clearAbandonmentFields,
-  isPermanentOldCopy,
-  reservationFields,
-  type Volume,
-  volumeId,
-} from "../../../model/cluster/volume.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getReservation, isSuperseded } from "../../../model/volume/copy-state.ts";
 import {
   type ActiveMove,
   isMoveActive,
@@ -49,6 +43,7 @@ import {
 } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
 import { getSlotVolumes, listSlots, locateSlotData } from "../../volume/slot-data.ts";
+import { applyCopyEvent } from "../../volume/transitions.ts";
 import { startMove } from "./api/routes.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
 
@@ -123,7 +118,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
 }
 
 function beginMove(draft: Draft, service: Service, move: ActiveMove): void {
-  reserveVolumes(draft, { ...move, movedFrom: move.from }, move.startedAt);
+  reserveVolumes(draft, { ...move, isMove: true }, move.startedAt);
   setMove(draft, service, move);
 }
 
@@ -145,7 +140,8 @@ function returnMove(draft: Draft, service: Service, move: StartingMove, error: s
   };
   for (const name of move.volumes) {
     const copy = draft.volume(volumeId(from, name));
-    if (copy?.supersededAt !== undefined) draft.put("volume", { ...copy, keptFor: service.id });
+    if (copy !== undefined && isSuperseded(copy))
+      applyCopyEvent(draft, copy, { kind: "fail-start", serviceId: service.id });
   }
   beginReturn(draft, service, back);
 }
@@ -232,10 +228,10 @@ function commitMove(
   if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, move))
     throw precondition("the task has not stopped");
   switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
-  const expiresAt = now + getOldCopyRetentionMs(service.spec);
+  const at = now + getOldCopyRetentionMs(service.spec);
   for (const [index, name] of names.entries()) {
     const copy = requireRow(draft, "volume", volumeId(from, name));
-    draft.put("volume", { ...copy, expiresAt, fingerprint: fingerprints[index] ?? "" });
+    applyCopyEvent(draft, copy, { kind: "set-expiry", at, fingerprint: fingerprints[index] ?? "" });
   }
   const { returnOf } = move;
   if (returnOf === undefined) {
@@ -288,25 +284,16 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   const copy = draft.volume(id);
   // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
   // volume use`, or another move reserved it.
-  if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
+  if (copy === undefined || !isSuperseded(copy) || getReservation(copy)?.by !== moveId) return done;
   // The move's other copies must stay too, even if only this volume was lost or the source comes back in between.
-  const lostSource = outcome === "modified" ? findLostSource(draft, copy) : undefined;
+  const lostHost = outcome === "modified" ? findLostSource(draft, copy) : undefined;
   for (const other of listReservedTogether(draft, copy))
-    if (lostSource !== undefined && other.id !== id) draft.put("volume", { ...other, lostSource });
-  if (outcome === "absent") draft.drop("volume", id);
-  else if (outcome === "modified") draft.put("volume", keepCopy(draft, copy, lostSource));
-  else if (copy.expiresAt !== undefined || isPermanentOldCopy(copy)) draft.put("volume", omit(copy, reservationFields));
-  else draft.put("volume", clearAbandonmentFields(copy));
+    if (lostHost !== undefined && other.id !== id)
+      applyCopyEvent(draft, other, { kind: "lose-source", hostname: lostHost });
+  if (outcome === "modified")
+    applyCopyEvent(draft, copy, { kind: "keep", lostHost, stoppedAt: findReservingMove(draft, copy)?.stoppedAt });
+  else applyCopyEvent(draft, copy, { kind: outcome === "absent" ? "drop" : "release" });
   return done;
-}
-
-/** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
-function keepCopy(draft: Draft, copy: Volume, replacedBy: string | undefined): Volume {
-  const { reservedBy: moveId, supersededAt = 0 } = copy;
-  const kept = omit(copy, [...reservationFields, "expiresAt", "fingerprint"]);
-  if (replacedBy === undefined) return kept;
-  if (moveId === undefined) return { replacedBy, ...kept };
-  return { ...kept, replacedBy, copiedAt: findReservingMove(draft, copy)?.stoppedAt ?? supersededAt };
 }
 
 function setMove(draft: Draft, service: Service, move: VolumeMove): void {

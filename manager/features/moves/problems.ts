@@ -1,6 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getOldCopy, getReservation } from "../../../model/volume/copy-state.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../../volume/failed-move-copies.ts";
 
@@ -10,9 +11,11 @@ export function findKeptCopyProblems(view: View, service: Service): readonly Pro
   const name = service.spec.Name;
   const problems = new Map<string, Problem>();
   for (const copy of listFailedMoveCopies(view, service)) {
-    const [{ id, hostname, supersededAt = 0, copiedAt }] = copy.kept;
+    const [{ id, hostname }] = copy.kept;
+    const { since = 0, completeAt } = getOldCopy(copy.kept[0]) ?? {};
     // Until its node has checked a reserved copy, only a recorded loss of the source is a reason to warn.
-    if (copiedAt === undefined && copy.kept.every(({ lostSource }) => lostSource === undefined)) continue;
+    if (completeAt === undefined && copy.kept.every((volume) => getReservation(volume)?.lostHost === undefined))
+      continue;
     const remove = `"docker volume rm ${copy.kept.map((volume) => volume.name).join(" ")}" on ${hostname}`;
     const cleanup = `If you have not switched, and ${name} is running with all of its data, remove the unused copy with ${remove}`;
     problems.set(id, {
@@ -21,7 +24,7 @@ export function findKeptCopyProblems(view: View, service: Service): readonly Pro
       about: { kind: "service", id: service.id, name },
       title: `Check the data of ${name} after a failed move`,
       cause: `the service does not use ${describeFailedMoveCopy(service, copy)}. ${cleanup}`,
-      since: copiedAt ?? supersededAt,
+      since: completeAt ?? since,
       command: "skein volume ls",
     });
   }

@@ -8,6 +8,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
+import { isDeletedCopy, isRetiredCopy } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
 import { getFeatureTraits } from "../../store/feature-tables.ts";
@@ -67,8 +68,8 @@ export function findCopyBlocker(service: Service): RestartBlocker | undefined {
 }
 
 /** Whether `skein volume use` could bring this copy back into use. */
-export function isOldCopy({ isStale, supersededAt, isDeleted }: Volume): boolean {
-  return (isStale === true || supersededAt !== undefined) && isDeleted !== true;
+export function isOldCopy(copy: Volume): boolean {
+  return isRetiredCopy(copy) && !isDeletedCopy(copy);
 }
 
 export function hasDisposableData({ spec }: Service): boolean {

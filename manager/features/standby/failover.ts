@@ -6,6 +6,7 @@ import { volumeId } from "../../../model/cluster/volume.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getReservation } from "../../../model/volume/copy-state.ts";
 import type { CompleteStandby, Failover, Standby } from "../../../model/volume/standby.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
@@ -16,6 +17,7 @@ import { reserveVolumes } from "../../operations/volume-switch.ts";
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
+import { applyCopyEvent } from "../../volume/transitions.ts";
 import {
   createFailoverError,
   findSource,
@@ -128,8 +130,8 @@ export function noteRevert(draft: Draft, standby: Standby, hasCopy: boolean, { n
   if (hasCopy || standby.to === undefined) return;
   for (const name of standby.volumes) {
     const copy = draft.volume(volumeId(standby.to, name));
-    if (copy?.reservedBy === standby.id && copy.content !== "empty")
-      draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));
+    if (copy !== undefined && getReservation(copy)?.by === standby.id && copy.content !== "empty")
+      applyCopyEvent(draft, copy, { kind: "keep-installed" });
   }
 }
 

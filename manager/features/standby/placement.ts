@@ -10,6 +10,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { getOldCopy, getReservation } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { isComplete, type Standby } from "../../../model/volume/standby.ts";
 import { listSlots } from "../../operations/slots.ts";
@@ -85,7 +86,9 @@ function shouldRelocate(view: View, service: Service, standby: Standby & { to: N
   if (status !== undefined && status.state !== "ready") return now - (status.downSince ?? now) >= downGraceMs;
   if ((standby.targetFailures ?? 0) >= maxTargetFailures) return true;
   // The reservation of a failed move ends with its cleanup.
-  const isReserved = standby.volumes.some((name) => view.volume(volumeId(standby.to, name))?.reservedBy !== undefined);
+  const isReserved = standby.volumes.some(
+    (name) => getReservation(view.volume(volumeId(standby.to, name))) !== undefined,
+  );
   return !isReserved && findStandbyNodeProblem(view, service, standby, standby.to) !== undefined;
 }
 
@@ -163,7 +166,9 @@ function isCopyNeeded(
   const isAccountedFor = (name: string): boolean => {
     const copy = view.volume(volumeId(standby.from, name));
     // Only a move gives an old copy an expiry time. A recovery replaces the data with a backup, which may be older.
-    return copy !== undefined && (copy.expiresAt !== undefined || getAvailability(view, copy) === "available");
+    return (
+      copy !== undefined && (getOldCopy(copy)?.expiry !== undefined || getAvailability(view, copy) === "available")
+    );
   };
   return !isExpired && !standby.volumes.every(isAccountedFor);
 }

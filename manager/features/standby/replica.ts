@@ -1,11 +1,12 @@
 import { precondition, type SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { mayHoldLocalData, volumeId } from "../../../model/cluster/volume.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import { describeMissingCapability, hasCapability } from "../../../model/compat/capabilities.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getOldCopy, isSuperseded, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import { type CompleteStandby, isComplete, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
 import { getStorageName } from "../../../model/volume/standby-protocol.ts";
 import { findLastNode, isNodeLost } from "../../operations/replica.ts";
@@ -29,7 +30,7 @@ export function findSource(view: View, service: Service, slot: number): Source |
   const [source, other] = [...new Set(nodeIds)].map(toSource).filter(({ from, volumes }) =>
     volumes.some((name) => {
       const copy = view.volume(volumeId(from, name));
-      return copy !== undefined && mayHoldLocalData(copy) && copy.supersededAt === undefined;
+      return copy !== undefined && mayHoldLocalData(copy) && !isSuperseded(copy);
     }),
   );
   return other === undefined ? source : undefined;
@@ -86,7 +87,7 @@ export function findStandbyNodeProblem(view: View, service: Service, source: Sou
   const problem = findTargetProblem(view, service, { ...source, to }) ?? findVersionProblem(view, to);
   if (problem !== undefined) return problem;
   const hostname = getNodeName(view, to);
-  const kept = source.volumes.find((name) => view.volume(volumeId(to, name))?.keptFor !== undefined);
+  const kept = source.volumes.find((name) => getOldCopy(view.volume(volumeId(to, name)))?.keptFor !== undefined);
   return kept && `volume ${kept} on ${hostname} is kept after a failed move: remove it if its data is not needed`;
 }
 

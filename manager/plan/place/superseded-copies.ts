@@ -2,6 +2,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { getReservation } from "../../../model/volume/copy-state.ts";
 import type { Group } from "../../../scheduler/place.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
@@ -32,8 +33,8 @@ export function excludeCopies(group: Group, copies: readonly Volume[]): Group {
 }
 
 export function describeSupersededCopy(copy: Volume): string {
-  const { name, hostname, reservedBy } = copy;
-  if (reservedBy !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
+  const { name, hostname } = copy;
+  if (getReservation(copy) !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
   return `volume ${name} on ${hostname} is an old copy: select this copy with "skein volume use ${name} --node ${hostname}", or, ${formatRemoveCopyHint(copy)}`;
 }
 

@@ -8,7 +8,12 @@ import { findMountingTasks, getTemplateNode, getVolumeNames } from "../../../man
 import type { BackupJobItem, JobPoll, JobReport, SnapshotQuery } from "../../../model/backup/job.ts";
 import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { type ReportedVolume, type VolumeIdentity, volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import {
+  type ReportedVolume,
+  type Volume,
+  type VolumeIdentity,
+  volumeStoreLabel,
+} from "../../../model/cluster/volume.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import {
@@ -25,6 +30,7 @@ import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
+import { getCopyState } from "../../../model/volume/copy-state.ts";
 import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
@@ -216,7 +222,7 @@ export class Storage {
     for (const { change } of changes) {
       if (change.table === "task" && change.row?.status.state === "running")
         this.#trackUsedVolumes(change.row.serviceId, change.row);
-      if (change.table === "volume") for (const field of Object.keys(change.row ?? {})) this.#reached?.add(field);
+      if (change.table === "volume" && change.row !== undefined) this.#recordState(change.row);
       if (change.table === "service") this.#trackUsedVolumes(asId(change.id));
       if (change.table === "node" && (change.row?.status.state ?? "down") === "down")
         for (const { id } of state.tasksOfNode(asId(change.id))) this.#cutOff.add(id);
@@ -230,6 +236,13 @@ export class Storage {
 
   checkConverged(): void {
     checkOperationsEnded(this.#world.state, this.#data);
+  }
+
+  #recordState(copy: Volume): void {
+    const state = getCopyState(copy);
+    this.#reached?.add(state.kind === "old" ? state.why : state.kind);
+    if (state.kind === "reserved" && state.lostHost !== undefined) this.#reached?.add("lost-source");
+    if (copy.isUnmounted === true) this.#reached?.add("unmounted");
   }
 
   #trackUsedVolumes(id: ServiceId, running?: Task): void {

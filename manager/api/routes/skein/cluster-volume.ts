@@ -2,10 +2,19 @@ import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
+import { type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
+import {
+  getOldCopy,
+  getReservation,
+  isChosenCopy,
+  isDeletedCopy,
+  isOutOfUse,
+  isSuperseded,
+  mayHoldLocalData,
+} from "../../../../model/volume/copy-state.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
@@ -135,17 +144,18 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
     const { bytes, containers } = usage.get(copy.id) ?? {};
     const users = findMountingServices(copy);
     const tasks = users.length === 0 ? [] : findMountingTasks(view, copy);
+    const old = getOldCopy(copy);
     return {
       Name: copy.name,
       NodeID: copy.nodeId,
       Hostname: copy.hostname,
       Availability: getAvailability(view, copy),
-      ...(copy.isDeleted === true && { Deleted: true }),
+      ...(isDeletedCopy(copy) && { Deleted: true }),
       Content: copy.content,
-      Stale: copy.isStale === true,
-      ...(copy.supersededAt !== undefined && { [copy.reservedBy === undefined ? "Superseded" : "Reserved"]: true }),
-      ...(copy.expiresAt !== undefined && copy.keptFor === undefined && { ExpiresAt: formatRfc3339(copy.expiresAt) }),
-      Chosen: copy.isChosen === true,
+      Stale: isOutOfUse(copy),
+      ...(isSuperseded(copy) && { [getReservation(copy) === undefined ? "Superseded" : "Reserved"]: true }),
+      ...(old?.expiry !== undefined && old.keptFor === undefined && { ExpiresAt: formatRfc3339(old.expiry.at) }),
+      Chosen: isChosenCopy(copy),
       ...(bytes !== undefined && { Size: bytes }),
       ...(copy.stack !== undefined && { Stack: copy.stack }),
       Services: users.map(({ spec }) => spec.Name).sort(),

@@ -1,10 +1,11 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { getMinimum } from "../../../../base/collections.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
-import { mayHoldLocalData, type Volume } from "../../../../model/cluster/volume.ts";
+import type { Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
 import { missingVolumesQuery, volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { getOldCopy, getReservation, isSuperseded, mayHoldLocalData } from "../../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
@@ -60,7 +61,7 @@ export function createMoveController(port: LeaderPort): Controller {
 
 function affectsMoves(view: IndexedView, { table, row }: Change): boolean {
   if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
-  if (table === "volume" && (row?.supersededAt !== undefined || row?.decidedAt !== undefined)) return true;
+  if (table === "volume" && (isSuperseded(row) || row?.decidedAt !== undefined)) return true;
   if (table !== "node" && table !== "volume" && table !== "standby") return false;
   return (
     view.has("service", "trait", "movable") ||
@@ -129,11 +130,13 @@ class MovePlanner {
   }
 
   #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
-    const { id, name, nodeId, reservedBy: moveId, expiresAt = never, fingerprint = "" } = copy;
+    const { id, name, nodeId } = copy;
+    const [moveId, old] = [getReservation(copy)?.by, getOldCopy(copy)];
+    const { at: expiresAt = never, fingerprint = "" } = old?.expiry ?? {};
     const { view } = this.#context;
     // A failover reserves volumes like a move.
     if (moveId !== undefined && view.standby(moveId)?.isInstalling === true) return never;
-    if (moveId === undefined && copy.keptFor !== undefined) return this.#retryReturn(view.service(copy.keptFor), now);
+    if (moveId === undefined && old?.keptFor !== undefined) return this.#retryReturn(view.service(old.keptFor), now);
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;

@@ -13,6 +13,7 @@ import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { fingerprintsQuery, moveProgressQuery, outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import { getOldCopy } from "../../../../model/volume/copy-state.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import { listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
@@ -240,7 +241,9 @@ export class MoveRunner {
   async #install(source: SourceReport): Promise<readonly string[]> {
     const { from, to, volumes } = this.#move;
     await this.#run(from, { kind: "copy", to, isFinal: true });
-    const keepsOldCopies = volumes.some((name) => this.#port.view().volume(volumeId(to, name))?.keptFor !== undefined);
+    const keepsOldCopies = volumes.some(
+      (name) => getOldCopy(this.#port.view().volume(volumeId(to, name)))?.keptFor !== undefined,
+    );
     const reply = await this.#run(to, { kind: "install", keepsOldCopies, ...this.#describeIncomingVolumes(source) });
     return parseStrings(reply ?? [])
       .slice(0, volumes.length)
@@ -260,7 +263,9 @@ export class MoveRunner {
       const found = await this.#readFingerprints(node).catch(() => []);
       return found.length === volumes.length && found.join() === expected.join();
     };
-    const original = volumes.map((name) => this.#port.view().volume(volumeId(to, name))?.fingerprint);
+    const original = volumes.map(
+      (name) => getOldCopy(this.#port.view().volume(volumeId(to, name)))?.expiry?.fingerprint,
+    );
     if ((await isUnchanged(from, installed)) && (await isUnchanged(to, original)))
       return await this.#advance({ kind: "commit", fingerprints: installed });
     const keptVolumes = await this.#install(await this.#prepare());
@@ -357,7 +362,9 @@ export class MoveRunner {
     return {
       namesToKeep: listOldCopiesToKeep(this.#port.view(), this.#move),
       source,
-      replaceable: volumes.flatMap((name) => this.#port.view().volume(volumeId(to, name))?.fingerprint ?? []),
+      replaceable: volumes.flatMap(
+        (name) => getOldCopy(this.#port.view().volume(volumeId(to, name)))?.expiry?.fingerprint ?? [],
+      ),
     };
   }
 }

@@ -7,6 +7,7 @@ import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { standbyCopyQuery } from "../../../../model/parse/node-queries.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
+import { getOldCopy, getReservation } from "../../../../model/volume/copy-state.ts";
 import type { Failover } from "../../../../model/volume/standby.ts";
 import {
   type Job,
@@ -17,8 +18,7 @@ import {
 } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
-import type { EndFailover } from "../failover.ts";
-import { findFailoverProblem, findRunningFailover } from "../failover.ts";
+import { type EndFailover, findFailoverProblem, findRunningFailover } from "../failover.ts";
 import { findService, listStandbyChanges } from "../placement.ts";
 import { getQuietUntil, getRefreshDelayMs } from "../status.ts";
 import { isConnected, runStep, whileAllowed } from "./port.ts";
@@ -91,7 +91,9 @@ function planStandby(
 /** Rejects if the connection to the node is interrupted. The runtime then runs the job again. */
 async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: Failover): Promise<void> {
   const { id: standbyId, to, volumes } = standby;
-  const replaceable = volumes.flatMap((name) => port.view().volume(volumeId(to, name))?.fingerprint ?? []);
+  const replaceable = volumes.flatMap(
+    (name) => getOldCopy(port.view().volume(volumeId(to, name)))?.expiry?.fingerprint ?? [],
+  );
   const namesToKeep = listOldCopiesToKeep(port.view(), standby);
   const request = { nodeId: to, step: { kind: "install", replaceable, namesToKeep } } as const;
   let outcome: EndFailover["outcome"];
@@ -124,7 +126,9 @@ async function checkCopy(port: LeaderPort, standbyId: string, signal: AbortSigna
 async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
   const { id: standbyId, to } = standby;
   // A volume that has lost its reservation may be in use, for example after a state restore. The volumes must then stay.
-  const isReserved = standby.volumes.every((name) => port.view().volume(volumeId(to, name))?.reservedBy === standbyId);
+  const isReserved = standby.volumes.every(
+    (name) => getReservation(port.view().volume(volumeId(to, name)))?.by === standbyId,
+  );
   const hasCopy =
     isReserved &&
     port.view().node(to) !== undefined &&
