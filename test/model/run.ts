@@ -60,13 +60,18 @@ export async function findViolation(lines: readonly string[], mode: SimulationOp
  * Minimizes a failing history by removing the lines that are not needed to reproduce the failure. Tries to remove large
  * groups of lines first, and then smaller groups.
  */
-async function shrink(lines: readonly string[], mode: SimulationOptions, rule: string): Promise<readonly string[]> {
+export async function shrink(
+  lines: readonly string[],
+  mode: SimulationOptions,
+  rule: string,
+  find = findViolation,
+): Promise<readonly string[]> {
   let short = lines;
   let left = triesMax;
   for (let size = lines.length >> 1; size >= 1; size >>= 1) {
     for (let at = 0; at < short.length && left > 0; left -= 1) {
       const fewer = short.toSpliced(at, size);
-      const other = await findViolation(fewer, mode);
+      const other = await find(fewer, mode);
       if (other !== undefined && getKind(other) === getKind(rule)) short = fewer;
       else at += size;
     }

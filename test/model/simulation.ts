@@ -80,6 +80,10 @@ export class ClusterSimulation {
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
 
+  get world(): TestLeader {
+    return this.#world;
+  }
+
   stop(): void {
     this.#storage?.stop();
   }

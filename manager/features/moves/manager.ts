@@ -1,4 +1,5 @@
 import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
+import { getWriterWarnings } from "../../volume/writers.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { createMoveController } from "./io/move-controller.ts";
@@ -6,6 +7,7 @@ import { authorizeMoveData } from "./move-channel.ts";
 
 export const managerFeature: ManagerFeature = {
   commands,
+  checkService: (draft, spec, { service }) => getWriterWarnings(draft, spec, service),
   createControllers: (port) => [createMoveController(port)],
   channels: { [moveDataChannel]: authorizeMoveData },
 };

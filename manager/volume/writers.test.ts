@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { serviceSpec } from "../plan/scenario/spec.ts";
+import { getWriterWarnings, rejectRenamedWriters, rejectSecondDatabaseServer } from "./writers.ts";
+
+const stack = "label=com.docker.stack.namespace=shop";
+const postgres = "image=postgres:16 volume=data:/var/lib/postgresql/data";
+const app = "image=app:1 volume=data:/data";
+
+function start(options: string): ScenarioRunner {
+  const scenario = new ScenarioRunner();
+  for (const line of ["store m1", "holds m1", `create db ${stack} ${options}`, "work", "holds m1 data"])
+    scenario.run(line);
+  return scenario;
+}
+
+function isRejected(check: () => void): boolean {
+  try {
+    check();
+    return false;
+  } catch (error) {
+    expect(String(error)).toMatch(/second server.*--prune/);
+    return true;
+  }
+}
+
+test.each([
+  ["a database", postgres, postgres, true, true],
+  ["a database with a new tag", postgres, `${postgres} image=postgres:16.4 env=A=1`, true, true],
+  ["a database with another image", postgres, `${postgres} image=postgis/postgis`, true, false],
+  ["Redis", `${app} image=redis:7`, `${app} image=redis:7`, true, true],
+  ["an application", app, app, true, false],
+  ["a service with a built image", `${app} image=db`, `${app} image=new`, true, false],
+  ["another application", app, `${app} image=nginx`, false, false],
+  ["a database without replicas", `${postgres} replicas=0`, postgres, false, false],
+  ["a database in another directory", postgres, `${postgres} env=PGDATA=/var/lib/postgresql/data/2`, false, false],
+  ["a database on another node", postgres, `${postgres} constraint=node.hostname!=m1`, false, false],
+])("decides whether a new name for %s is a second server", (_, before, after, withFile, withoutFile) => {
+  const { state } = start(before).world;
+  const spec = serviceSpec("new", [stack, ...after.split(" ")]);
+  expect(isRejected(() => rejectRenamedWriters(state, [spec], [...state.services()]))).toBe(withFile);
+  expect(isRejected(() => rejectSecondDatabaseServer(state, spec))).toBe(withoutFile);
+});
+
+test.each([
+  [`create web ${stack} ${app}`, "service web and service db can both write to volume data"],
+  [`create web ${app}`, "service web and a service of another stack can both write"],
+  ["update db order=start-first", "two tasks of service db write to volume data during an update"],
+  ["update db rollback.order=start-first", "during a rollback"],
+  ["scale db 2", "an added replica of service db starts with an empty volume data"],
+])("warns once about '%s'", (line, warning) => {
+  const scenario = start(app);
+  expect(scenario.run(line)).toContain(warning);
+  expect(scenario.run(`update ${line.split(" ")[1]} image=app:2`)).not.toContain("volume data");
+});
+
+test("does not warn about readers, jobs or disposable data", () => {
+  const { state } = start(app).world;
+  const [reader, ...others] = [[], ["job=1:1"], ["skein.volume-affinity=off"]].map((more) =>
+    serviceSpec("new", [...app.split(" "), ...more]),
+  );
+  Object.assign(reader.TaskTemplate.ContainerSpec.Mounts[0], { ReadOnly: true });
+  for (const spec of [reader, ...others]) expect(getWriterWarnings(state, spec, undefined)).toEqual([]);
+});

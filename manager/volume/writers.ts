@@ -1,0 +1,174 @@
+import { precondition } from "../../base/error.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { switchLabel } from "../../model/labels/takeover.ts";
+import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { getRequestedService, getServingService } from "../../model/release/hold.ts";
+import { getRepository } from "../../model/service/registry-auth.ts";
+import { isJob, type Service } from "../../model/service/service.ts";
+import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+
+/*
+ * Detects changes that give a volume a second writer. Sharing a volume is often intended, so only a rename is rejected:
+ * volume affinity would start the renamed server next to the old server, on the same files.
+ */
+
+/** Returns the services in `leftovers` that one of the specs replaces under another name. */
+export function listRenamedWriters(
+  view: View,
+  specs: readonly ServiceSpec[],
+  leftovers: readonly Service[],
+): readonly Service[] {
+  return leftovers.filter((old) => specs.some((spec) => findRenamedMount(view, spec, old) !== undefined));
+}
+
+/** `leftovers` are the stack's services that are no longer in its compose file, and that the deploy does not remove. */
+export function rejectRenamedWriters(view: View, specs: readonly ServiceSpec[], leftovers: readonly Service[]): void {
+  for (const old of leftovers)
+    for (const spec of specs) {
+      const mount = findRenamedMount(view, spec, old);
+      if (mount !== undefined) throw createRenameError(spec, old, mount);
+    }
+}
+
+/**
+ * Checks a service that a client creates on its own, as `docker stack deploy` does. The managers do not see the compose
+ * file then, so they reject only what never works: the same database server twice on one data directory.
+ */
+export function rejectSecondDatabaseServer(view: View, spec: ServiceSpec): void {
+  const stack = spec.Labels[stackLabel];
+  if (stack === undefined || switchLabel in spec.Labels || listWrittenMounts(spec).length === 0) return;
+  for (const old of view.services()) {
+    const mount = old.spec.Labels[stackLabel] === stack ? findRenamedMount(view, spec, old) : undefined;
+    if (mount === undefined || !isDatabaseDirectory(spec, mount)) continue;
+    const other = getServingService(old).spec;
+    if (hasSameImage(spec, other) && hasSameCommand(spec, other)) throw createRenameError(spec, old, mount);
+  }
+}
+
+function createRenameError({ Name }: ServiceSpec, { spec: old }: Service, { Source }: Mount): Error {
+  const cause = `service ${Name} would start a second server on the files of service ${old.Name} in volume ${Source}, which can destroy the data`;
+  const fix = `if you have renamed the service, deploy with --prune, or first run "skein service rm ${old.Name}" (the volume is kept)`;
+  return precondition(
+    `${cause}: ${fix}; to run both services, list both in the compose file, and use "skein stack deploy"`,
+  );
+}
+
+function findRenamedMount(view: View, spec: ServiceSpec, old: Service): Mount | undefined {
+  const other = getServingService(old).spec;
+  if (old.removedAt !== undefined || isStopped(other) || view.serviceByName(spec.Name) !== undefined) return undefined;
+  if (getPostgresDirectory(spec) !== getPostgresDirectory(other)) return undefined;
+  const [sameImage, sameCommand] = [hasSameImage(spec, other), hasSameCommand(spec, other)];
+  return listSharedMounts(view, spec, other).find(
+    (mount) =>
+      listWrittenMounts(other).some(({ Source, Target }) => Source === mount.Source && Target === mount.Target) &&
+      (isDatabaseDirectory(other, mount) ? sameImage || sameCommand : sameImage && sameCommand),
+  );
+}
+
+function hasSameImage(left: ServiceSpec, right: ServiceSpec): boolean {
+  return getImageName(left) === getImageName(right);
+}
+
+/** Ignores the tag, the registry and the service's name, which is part of the name of an image that a deploy builds. */
+function getImageName({ Name, TaskTemplate }: ServiceSpec): string {
+  const name = getRepository(TaskTemplate.ContainerSpec.Image).split("/").at(-1) ?? "";
+  return name.replaceAll("-", "_") === Name.toLowerCase().replaceAll("-", "_") ? "" : name;
+}
+
+function hasSameCommand(...specs: readonly [ServiceSpec, ServiceSpec]): boolean {
+  const [left, right] = specs.map(({ TaskTemplate: { ContainerSpec } }) => [
+    ...(ContainerSpec.Command ?? []),
+    ...(ContainerSpec.Args ?? []),
+  ]);
+  return isSame(left, right);
+}
+
+function getPostgresDirectory({ TaskTemplate }: ServiceSpec): string | undefined {
+  return TaskTemplate.ContainerSpec.Env?.find((variable) => variable.startsWith("PGDATA="));
+}
+
+/** Recognizes the data directories of the official and the Bitnami images. */
+function isDatabaseDirectory(spec: ServiceSpec, { Target = "" }: Mount): boolean {
+  const path = Target.replace(/\/*$/, "/");
+  if (`${getPostgresDirectory(spec)}/`.startsWith(`PGDATA=${path}`)) return true;
+  if (/^\/(var\/lib|bitnami)\/(postgresql|mysql|mariadb|mongodb|redis|valkey)\//.test(path)) return true;
+  return /^\/data\/(db\/)?$/.test(path) && /^(redis|valkey|mongo)$/.test(getImageName(spec));
+}
+
+/** Returns the local volumes that the service's tasks keep open for writing. Jobs and disposable data are left out. */
+function listWrittenMounts(spec: ServiceSpec): readonly Mount[] {
+  if (!keepsVolumes(spec) || isJob(spec) || spec.Mode.Replicated?.Replicas === 0) return [];
+  const sources = getNodeVolumeSources(spec.TaskTemplate);
+  return (spec.TaskTemplate.ContainerSpec.Mounts ?? []).filter(
+    ({ Source = "", ReadOnly }) => ReadOnly !== true && sources.includes(Source) && !/\.Task\.(ID|Name)/.test(Source),
+  );
+}
+
+/** Returns the mounts of `spec` whose files `other` can write to as well. */
+function listSharedMounts(view: View, spec: ServiceSpec, other: ServiceSpec): readonly Mount[] {
+  const getPath = ({ Source, VolumeOptions }: Mount): string =>
+    `${Source}/${VolumeOptions?.Subpath ?? ""}/`.replace(/\/+$/, "/");
+  const otherPaths = listWrittenMounts(other)
+    .map(getPath)
+    .filter((path) => !/\{\{.*\.Service/s.test(path));
+  const shared = listWrittenMounts(spec).filter((mount) =>
+    otherPaths.some((path) => path.startsWith(getPath(mount)) || getPath(mount).startsWith(path)),
+  );
+  if (shared.length === 0) return [];
+  const constraints = [spec, other].flatMap(({ TaskTemplate }) => getConstraints(TaskTemplate));
+  return [...view.nodes()].some((node) => satisfiesConstraints(constraints, node)) ? shared : [];
+}
+
+/** Returns warnings about the writers and empty copies that a new spec adds. An unchanged setup is not reported again. */
+export function getWriterWarnings(view: View, spec: ServiceSpec, service: Service | undefined): readonly string[] {
+  if (!keepsVolumes(spec) || switchLabel in spec.Labels) return [];
+  const before = service && getRequestedService(service).spec;
+  const describe = (each: ServiceSpec) => [...describeOtherWriters(view, each), ...describeStartFirst(each)];
+  const known = before === undefined ? [] : describe(before);
+  return [...new Set(describe(spec))]
+    .filter((warning) => !known.includes(warning))
+    .concat(describeAddedReplicas(view, spec, before));
+}
+
+function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] {
+  const others = listWrittenMounts(spec).flatMap(({ Source = "" }) => [...view.servicesMounting(Source)]);
+  return [...new Set(others)]
+    .filter((other) => other.removedAt === undefined && other.spec.Name !== spec.Name)
+    .flatMap((other) => {
+      // The caller may not have access to other stacks.
+      const isVisible = other.spec.Labels[stackLabel] === spec.Labels[stackLabel];
+      const name = isVisible ? `service ${other.spec.Name}` : "a service of another stack";
+      return listSharedMounts(view, spec, getServingService(other).spec).map(
+        ({ Source }) =>
+          `service ${spec.Name} and ${name} can both write to volume ${Source}: if it holds a database, remove one service or make its mount read-only`,
+      );
+    });
+}
+
+function describeStartFirst(spec: ServiceSpec): readonly string[] {
+  const names = listWrittenMounts(spec).map(({ Source }) => Source);
+  const change =
+    spec.UpdateConfig?.Order === "start-first"
+      ? "an update"
+      : spec.RollbackConfig?.Order === "start-first" && "a rollback";
+  if (names.length === 0 || change === false) return [];
+  return [
+    `with the order start-first, two tasks of service ${spec.Name} write to volume ${names.join(", ")} during ${change}: if it holds a database, use stop-first`,
+  ];
+}
+
+function describeAddedReplicas(view: View, spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
+  const replicas = spec.Mode.Replicated?.Replicas ?? 0;
+  if (replicas <= Math.max(1, before?.Mode.Replicated?.Replicas ?? 0)) return [];
+  return getNodeVolumeSources(spec.TaskTemplate).flatMap((name) => {
+    const { length } = [...view.volumesNamed(name)].filter(mayHoldLocalData);
+    if (length === 0 || length >= replicas) return [];
+    const effect = `an added replica of service ${spec.Name} starts with an empty volume ${name} on another node, or shares the files with a replica on the same node`;
+    return [`${effect}: volumes are not replicated, so run a database with one replica`];
+  });
+}
