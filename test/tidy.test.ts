@@ -101,7 +101,7 @@ const featureExceptions = [
   // The planner stores advice about lost data in a task's status, and that advice depends on backups and standby copies.
   "manager/volume/hints.ts",
   // Several features share these rules about volume data, and features cannot import each other.
-  "manager/operations/slots.ts",
+  "manager/volume/slot-data.ts",
   "manager/volume/move-checks.ts",
   // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
   "manager/volume/anonymous-volumes.ts",

@@ -20,7 +20,12 @@ import {
 } from "../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
-import { listSeparateReplicas, redirectSharingReplicas, setVolumeNode } from "../operations/shared-copies.ts";
+import {
+  listSeparateReplicas,
+  redirectSharingReplicas,
+  redirectSwitchedReplicas,
+  setVolumeNode,
+} from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
@@ -66,7 +71,10 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const otherCopies = rivals.filter((copy) => !findMountingTasks(draft, copy).some(isExcludedFromNode));
   const decidedAt = getDecisionTime(copies, now);
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, { decidedAt, successor: hostname }, now));
-  for (const copy of otherCopies) redirectSharingReplicas(draft, copy, node.id);
+  for (const copy of otherCopies) {
+    redirectSharingReplicas(draft, copy, node.id);
+    redirectSwitchedReplicas(draft, copy, node.id);
+  }
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
   const chosenCopy: Volume = existingCopy ?? {

@@ -44,10 +44,10 @@ export function listTasks(view: View, { service, slot }: Replica): readonly Task
 export function findLastNode(view: View, replica: Replica): NodeId | undefined {
   const tasks = listTasks(view, replica).toSorted((left, right) => right.meta.createdAt - left.meta.createdAt);
   const liveTask = tasks.find(isLive);
-  const volumeNodeId =
-    (liveTask ?? tasks[0])?.movedTo ?? liveTask?.nodeId ?? liveTask?.homeId ?? replica.service.homes?.[replica.slot];
+  const volumeNodeId = (liveTask ?? tasks[0])?.movedTo ?? liveTask?.nodeId ?? liveTask?.homeId;
   const ran = tasks.find(({ status }) => status.runningAt !== undefined);
-  return volumeNodeId ?? ran?.movedTo ?? ran?.nodeId;
+  // `homes` is saved only when tasks are deleted, so it can be older than the remaining tasks.
+  return volumeNodeId ?? ran?.movedTo ?? ran?.nodeId ?? replica.service.homes?.[replica.slot];
 }
 
 /** Returns the location of the replica's data. */

@@ -6,8 +6,8 @@ import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { followsVolumes } from "../volume/copies.ts";
+import { listSlots } from "../volume/slot-data.ts";
 import { findLastNode, listVolumes, type Replica } from "./replica.ts";
-import { listSlots } from "./slots.ts";
 
 /** Returns the replicas that run on this copy, or that ran on it last and return to it when they start. */
 export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[] {
@@ -48,14 +48,28 @@ export function listSeparateReplicas(view: View, name: string): readonly (Replic
  * claim the replacement, and the other replicas would start with empty volumes.
  */
 export function redirectSharingReplicas(draft: Draft, replaced: Volume, to: NodeId): void {
-  const hasOtherData = (replica: Replica): boolean =>
-    listVolumes(draft, replica, replaced.nodeId)
-      .flatMap(({ name }) => draft.volume(volumeId(replaced.nodeId, name)) ?? [])
-      .some(mayHoldLocalData);
   for (const replicas of Map.groupBy(listReplicasOnCopy(draft, replaced), ({ service }) => service.id).values())
     if (replicas.length > 1)
       for (const replica of replicas)
-        if (!hasOtherData(replica)) setVolumeNode(draft, replica.service.id, replica.slot, to);
+        if (!hasDataOn(draft, replica, replaced.nodeId)) setVolumeNode(draft, replica.service.id, replica.slot, to);
+}
+
+/** Corrects the node that an earlier switch has recorded, after a user has selected the copy on `to` instead. */
+export function redirectSwitchedReplicas(draft: Draft, abandoned: Volume, to: NodeId): void {
+  for (const { service, slot } of listReplicasOnCopy(draft, abandoned)) {
+    const row = requireRow(draft, "service", service.id);
+    if (row.homes?.[slot] !== abandoned.nodeId || hasDataOn(draft, { service, slot }, abandoned.nodeId)) continue;
+    for (const task of draft.tasksOfService(service.id))
+      if (task.slot === slot && (task.movedTo ?? task.status.runningAt) !== undefined)
+        draft.put("task", { ...task, movedTo: to });
+    draft.put("service", { ...row, homes: { ...row.homes, [slot]: to } });
+  }
+}
+
+function hasDataOn(view: View, replica: Replica, nodeId: NodeId): boolean {
+  return listVolumes(view, replica, nodeId)
+    .flatMap(({ name }) => view.volume(volumeId(nodeId, name)) ?? [])
+    .some(mayHoldLocalData);
 }
 
 /** Records that the slot's data is now on this node. */

@@ -13,7 +13,7 @@ import type { VolumeMove } from "../../model/volume/move.ts";
 import { listCompleteStandbys } from "../../model/volume/standby.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../volume/move-checks.ts";
 import { findSharingProblem } from "../volume/sharing-services.ts";
-import { getSlotVolumes, listSlots, locateSlotData } from "../volume/slot-data.ts";
+import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../volume/slot-data.ts";
 import { createPlacementCheck } from "./explain.ts";
 
 /* Decides which volumes to move off a drained node, and selects the destination node. */
@@ -26,7 +26,7 @@ export interface DrainedSlot {
 /** Returns the service's first slot whose volume data is on a node that is drained but still running. */
 export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
   if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return undefined;
-  for (const slot of listSlots(view, service)) {
+  for (const slot of listVolumeSlots(view, service)) {
     const from = locateSlotData(view, service, slot);
     const node = from === undefined ? undefined : view.node(from);
     if (node?.spec.Availability === "drain" && node.status.state === "ready") return { slot, from: node.id };

@@ -7,7 +7,7 @@ import { getOldCopy, getReservation } from "../../model/volume/copy-state.ts";
 import { isDetached } from "./copies.ts";
 import { describeMovedCopy, formatUseCommand } from "./hints.ts";
 import { findLostSource } from "./move-checks.ts";
-import { getSlotVolumes, listSlots } from "./slot-data.ts";
+import { getSlotVolumes, listVolumeSlots } from "./slot-data.ts";
 
 /** The volumes of one slot that the target of a failed move has kept, because the source may have lost them. */
 interface FailedMoveCopy {
@@ -24,12 +24,14 @@ export function listFailedMoveCopies(view: View, service: Service): readonly Fai
     (getReservation(copy)?.from !== undefined && findLostSource(view, copy) !== undefined);
   const keptCopies = [...view.supersededVolumes()].filter((copy) => isKept(copy) && !isDetached(view, copy));
   return [...Map.groupBy(keptCopies, ({ nodeId }) => nodeId)].flatMap(([nodeId, copies]) =>
-    [...new Set([...listSlots(view, service), ...(service.stoppedSlots ?? [])])].flatMap((slot): FailedMoveCopy[] => {
-      const names = getSlotVolumes(view, service, slot, nodeId);
-      const [first, ...more] = names.flatMap((name) => copies.filter((copy) => copy.name === name));
-      const missing = names.filter((name) => !copies.some((copy) => copy.name === name));
-      return first === undefined ? [] : [{ kept: [first, ...more], missing }];
-    }),
+    [...new Set([...listVolumeSlots(view, service), ...(service.stoppedSlots ?? [])])].flatMap(
+      (slot): FailedMoveCopy[] => {
+        const names = getSlotVolumes(view, service, slot, nodeId);
+        const [first, ...more] = names.flatMap((name) => copies.filter((copy) => copy.name === name));
+        const missing = names.filter((name) => !copies.some((copy) => copy.name === name));
+        return first === undefined ? [] : [{ kept: [first, ...more], missing }];
+      },
+    ),
   );
 }
 

@@ -8,7 +8,7 @@ import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { followsVolumes } from "./copies.ts";
-import { getSlotVolumes, listSlots, locateSlotData } from "./slot-data.ts";
+import { getSlotVolumes, listVolumeSlots, locateSlotData } from "./slot-data.ts";
 
 /* A service that shares a moved volume follows that volume, so it must be able to run on the target too. */
 
@@ -23,7 +23,7 @@ interface SharingSlot {
 export function listSharingSlots(view: View, { id }: Service, { volumes, from }: MovePlan): readonly SharingSlot[] {
   return [...new Set(volumes.flatMap((name) => [...view.servicesMounting(name)]))]
     .filter((service) => service.id !== id && service.removedAt === undefined && followsVolumes(service))
-    .flatMap((service) => listSlots(view, service).map((slot) => ({ service, slot })))
+    .flatMap((service) => listVolumeSlots(view, service).map((slot) => ({ service, slot })))
     .filter(({ service, slot }) => locateSlotData(view, service, slot) === from);
 }
 

@@ -1,23 +1,67 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
-import { getServingService } from "../../model/release/hold.ts";
-import type { Service } from "../../model/service/service.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
+import { getMode, isJob, type Service } from "../../model/service/service.ts";
+import { compareSlotsOf } from "../../model/service/slot-order.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
 import { findLatestVolumeNode, getNextTask, getTemplateNode, getVolumeNames } from "./copies.ts";
-import { VolumeLocator } from "./locator.ts";
+import { type VolumeLocation, VolumeLocator } from "./locator.ts";
 
 /* Finds a service's slots, and the node and volumes that hold each slot's data. */
 
 /**
- * Returns the service's slot numbers. A service without tasks may still have volumes, so its slot numbers are derived
- * from the replica count.
+ * Returns the slot numbers of a replicated service in ascending order. The numbers can have gaps, because scaling down
+ * may remove any replica. Replicas without a task get the numbers that the planner would assign. The planner first
+ * reuses the slots from before the service was stopped, and then takes the lowest unused numbers.
  */
 export function listSlots(view: View, service: Service): readonly number[] {
-  const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
-  const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
-  const count = Math.max(1, service.spec.Mode.Replicated?.Replicas ?? 1);
-  return slots.length > 0 ? slots : Array.from({ length: count }, (_, index) => index + 1);
+  const { id, spec, stoppedSlots = [] } = service;
+  const mode = getMode(spec.Mode);
+  if (mode.kind !== "replicated") return [];
+  const { replicas } = mode;
+  if (replicas === 0) return listSlotsWithData(view, service);
+  const tasks = [...view.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
+  const slots = new Set(tasks.map(({ slot }) => slot));
+  for (const slot of stoppedSlots) if (slots.size < replicas) slots.add(slot);
+  for (let slot = 1; slots.size < replicas; slot += 1) slots.add(slot);
+  const keptSlots = [...slots].sort(compareSlotsOf(service)).slice(0, replicas);
+  return keptSlots.sort((left, right) => left - right);
+}
+
+/**
+ * Returns the replicas whose volumes a service keeps while it is scaled to zero. A backup schedule records the replicas
+ * that the service had last. Without a schedule, every slot that has left data of its own counts.
+ */
+function listSlotsWithData(view: View, service: Service): readonly number[] {
+  const scheduled = Object.keys(view.backupSchedule(service.id)?.slots ?? {}).map(Number);
+  if (scheduled.length > 0) return scheduled.filter((slot) => locateSlot(view, service, slot).kind !== "anywhere");
+  const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
+  const used = [...Object.keys(service.homes ?? {}).map(Number), ...tasks.map(({ slot }) => slot)];
+  const slotsByData = new Map<string, number>();
+  for (const slot of new Set(used.length === 0 ? [1] : used.sort((left, right) => left - right))) {
+    const location = locateSlot(view, service, slot);
+    if (location.kind === "anywhere") continue;
+    const data =
+      location.kind === "node"
+        ? `${location.nodeId}/${getSlotVolumes(view, service, slot, location.nodeId)}`
+        : `${slot}`;
+    if (!slotsByData.has(data)) slotsByData.set(data, slot);
+  }
+  return [...slotsByData.values()];
+}
+
+/** Extends `listSlots` to jobs and to services without any replica, whose next task would still look for its volumes. */
+export function listVolumeSlots(view: View, service: Service): readonly number[] {
+  const slots = isJob(service.spec)
+    ? [...view.tasksOfService(service.id)].flatMap(({ slot, desiredState }) => (desiredState === "remove" ? [] : slot))
+    : listSlots(view, service);
+  return slots.length === 0 ? [1] : [...new Set(slots)];
+}
+
+function locateSlot(view: View, service: Service, slot: number): VolumeLocation {
+  const locator = new VolumeLocator(view, service, getServingService(service).spec.TaskTemplate);
+  return locator.locate(slot, findLatestVolumeNode(getSlotTasks(view, service, slot)) ?? service.homes?.[slot]);
 }
 
 export function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
@@ -29,8 +73,7 @@ export function locateSlotData(view: View, service: Service, slot: number): Node
   const tasks = getSlotTasks(view, service, slot);
   const running = tasks.find((task) => isLive(task) && task.status.runningAt !== undefined);
   if (running !== undefined) return running.nodeId;
-  const locator = new VolumeLocator(view, service, getServingService(service).spec.TaskTemplate);
-  const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? service.homes?.[slot]);
+  const location = locateSlot(view, service, slot);
   return location.kind === "node" ? location.nodeId : undefined;
 }
 
@@ -43,7 +86,7 @@ export function listDataProblems(view: View, service: Service): readonly (string
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec) || !hasNodeVolumes(spec.TaskTemplate)) return [];
   const tasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }) => slot);
   const locator = new VolumeLocator(view, service, spec.TaskTemplate);
-  return listSlots(view, service).map((slot) => {
+  return listVolumeSlots(view, service).map((slot) => {
     const location = locator.locate(slot, findLatestVolumeNode(tasks.get(slot) ?? []) ?? service.homes?.[slot]);
     return location.kind === "wait" && location.isBrief !== true ? location.reason : undefined;
   });

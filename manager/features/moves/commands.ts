@@ -42,7 +42,7 @@ import {
   mayStopSlot,
 } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
-import { getSlotVolumes, listSlots, locateSlotData } from "../../volume/slot-data.ts";
+import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../volume/slot-data.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import { startMove } from "./api/routes.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
@@ -90,7 +90,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
   const reject = (cause: string): SkeinError => precondition(`failed to move service ${service.spec.Name}: ${cause}`);
   const serviceProblem = findServiceProblem(service);
   if (serviceProblem !== undefined) throw reject(serviceProblem);
-  const slots = listSlots(draft, service);
+  const slots = listVolumeSlots(draft, service);
   const slot = command.slot ?? (slots.length === 1 ? slots[0] : undefined);
   if (slot === undefined || !slots.includes(slot))
     throw reject(`select a replica with --slot (${slots.slice(0, 10).join(", ")}${slots.length > 10 ? ", …" : ""})`);

@@ -8,7 +8,7 @@ import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findNode, findService } from "../../../api/rows.ts";
-import { listSlots, locateSlotData } from "../../../volume/slot-data.ts";
+import { listVolumeSlots, locateSlotData } from "../../../volume/slot-data.ts";
 
 export function serviceMoveRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/move", role: "view", handle: getMove }];
@@ -23,7 +23,7 @@ export async function startMove(manager: ManagerBackend, { params, query, signal
     throw new SkeinError("BAD_REQUEST", { reason: "slot: must be the number of a replica, such as 1" });
   const { id: nodeId } = findNode(view, node);
   const slot = slotText === "" ? undefined : Number(slotText);
-  const source = locateSlotData(view, service, slot ?? listSlots(view, service)[0] ?? 1);
+  const source = locateSlotData(view, service, slot ?? listVolumeSlots(view, service)[0] ?? 1);
   for (const id of source === undefined ? [nodeId] : [source, nodeId]) {
     if (!getChannelQuery(moveOperationChannel).isUnsupportedBy(manager.queryClientOf(id))) continue;
     const reason = `node ${getNodeName(manager.view(), id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
