@@ -1,37 +1,59 @@
 import type { VolumeCopy } from "../model/api/volume-responses.ts";
+import { getCopyKind } from "./compat/copy-state.ts";
 import { getVolumesIfSupported } from "./compat/routes.ts";
 import type { ClientContext } from "./context.ts";
 import { CliError } from "./error.ts";
 
 const unavailableStatuses = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
 
+interface StateDisplay {
+  /** Whether tasks run on the copy, or wait for it. */
+  readonly isFollowed: boolean;
+  /** Set for a state that takes precedence over the copy's availability. */
+  readonly status?: string;
+}
+
+const states: Readonly<Record<ReturnType<typeof getCopyKind>, StateDisplay>> = {
+  current: { isFollowed: true },
+  chosen: { isFollowed: true },
+  unconfirmed: { isFollowed: true },
+  deleted: { isFollowed: true },
+  outdated: { isFollowed: true, status: "old copy" },
+  abandoned: { isFollowed: false, status: "abandoned" },
+  old: { isFollowed: false, status: "old copy" },
+  reserved: { isFollowed: false, status: "reserved" },
+};
+
 /** Returns the status of one node's copy of a volume, for `skein volume ls` and the dashboard. */
-export function formatCopyStatus({
-  Availability,
-  Content,
-  Stale,
-  Chosen,
-  Tasks,
-  Superseded,
-  Reserved,
-}: VolumeCopy): string {
-  if (Reserved) return "reserved";
-  if (Superseded) return "old copy";
-  if (Stale) return "abandoned";
+export function formatCopyStatus(copy: VolumeCopy): string {
+  const { Availability, Content, Tasks } = copy;
+  const kind = getCopyKind(copy);
+  const { status } = states[kind];
+  if (status !== undefined) return status;
   if (Availability !== "available") return unavailableStatuses[Availability];
+  if (kind === "unconfirmed") return kind;
   if (Tasks.length > 0 || Content === "mounted") return "in use";
-  if (Chosen) return "chosen";
+  if (kind === "chosen") return kind;
   return Content === "data" ? "available" : Content;
+}
+
+/** Whether tasks can still mount the copy, or are waiting for it. */
+export function isCurrentCopy(copy: VolumeCopy): boolean {
+  return states[getCopyKind(copy)].isFollowed;
+}
+
+/** Whether the copy's node has files that tasks use or wait for. */
+export function hasCurrentData(copy: VolumeCopy): boolean {
+  return (
+    (copy.Content === "data" || copy.Content === "mounted") && isCurrentCopy(copy) && getCopyKind(copy) !== "deleted"
+  );
 }
 
 /** Lists the volumes whose current data is on the node. */
 export async function findVolumesWithData({ api }: ClientContext, node: string): Promise<readonly VolumeCopy[]> {
   try {
     const copies = await getVolumesIfSupported(api.get("/skein/v1/volumes", { node }));
-    return copies.filter(
-      ({ Content, Stale, Deleted, Availability }) =>
-        (Content === "data" || Content === "mounted") && !Stale && Deleted !== true && Availability !== "removed",
-    );
+    return copies.filter((copy) => hasCurrentData(copy) && copy.Availability !== "removed");
   } catch (error) {
     // If the lookup fails, skip the warning about the node's data. The remove request that follows reports
     // the problem.

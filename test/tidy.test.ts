@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { volumeId } from "../model/cluster/volume.ts";
 
 /*
  * Checks the rules in docs/internals/directories.md, as far as they can be automated. The test deliberately scans the
@@ -99,7 +100,7 @@ const featureExceptions = [
   "manager/control/service/held-update.ts",
 
   // The planner stores advice about lost data in a task's status, and that advice depends on backups and standby copies.
-  "manager/volume/hints.ts",
+  "manager/volume/recovery.ts",
   // Several features share these rules about volume data, and features cannot import each other.
   "manager/volume/slot-data.ts",
   "manager/volume/move-checks.ts",
@@ -111,6 +112,32 @@ const featureExceptions = [
   // A drain and its prediction must choose the same node, and that choice prefers the node with the standby copy.
   "manager/plan/drain-moves.ts",
 ];
+
+describe("the state of a volume copy", () => {
+  const listMatches = (pattern: RegExp): readonly string[] =>
+    files
+      .filter(
+        ({ file, text }) =>
+          /^(manager|model|scheduler|node)\//.test(file) && !isTest(file) && pattern.test(withoutComments(text)),
+      )
+      .map(({ file }) => file)
+      .sort();
+
+  test("is written only by the transitions", () => {
+    expect(listMatches(/\.(put|replace|drop)\(\s*"volume"/)).toEqual(["manager/volume/transitions.ts"]);
+  });
+
+  test("is read only through its derived state", () => {
+    // The last names also belong to other types, so only their use on a copy counts.
+    const fields =
+      /\b(isStale|isChosen|supersededAt|reservedBy|movedFrom|lostSource|copiedAt)\b|\.(isUnconfirmed|replacedBy)\b|(\bcopy|\bvolume|volumeId\([^()]*\)\))\??\.(isDeleted|keptFor|expiresAt|fingerprint)\b/;
+    expect(listMatches(fields)).toEqual([
+      "manager/volume/transitions.ts",
+      "model/cluster/volume.ts",
+      "model/volume/copy-state.ts",
+    ]);
+  });
+});
 
 test("the orchestrator's code names no optional feature, except in the listed files", () => {
   const core = /^(scheduler|manager(?!\/features\/))\//;

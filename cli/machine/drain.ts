@@ -22,8 +22,8 @@ export async function describeImmovableServices(cluster: NodeApi, node: Node): P
       !globalServiceIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
   ).map(({ ServiceName, Reasons }) => {
     // Drop the hint after the semicolon. That hint is meant for failed nodes, and may suggest abandoning the node's
-    // data.
-    const causes = Reasons.map((reason) => reason.split(";")[0]);
+    // data. A semicolon in parentheses separates causes.
+    const causes = Reasons.map((reason) => reason.split(/;(?![^(]*\))/)[0]);
     const problem = `the tasks of service ${ServiceName} cannot move to another node`;
     return causes.length === 0 ? problem : `${problem} (${causes.join("; ")})`;
   });

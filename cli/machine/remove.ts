@@ -1,6 +1,8 @@
 import { ignoreNotFound } from "../../client/api/api.ts";
+import { getCopyKind } from "../../client/compat/copy-state.ts";
 import { getVolumesIfSupported } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
+import { hasCurrentData } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
 import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
@@ -107,16 +109,15 @@ async function removeNode(
 async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
   const copies = await getVolumesIfSupported(api.get(`/skein/v1/volumes?node=${node.ID}`));
   const volumes = copies.filter(
-    ({ Content, Stale, Superseded, Deleted, Services }) =>
-      (Content === "data" || Content === "mounted") &&
-      !Stale &&
-      Superseded !== true &&
-      Deleted !== true &&
-      Services.length > 0,
+    (copy) => hasCurrentData(copy) && getCopyKind(copy) !== "outdated" && copy.Services.length > 0,
   );
+  const fix =
+    node.Status.State === "down"
+      ? ["Bring the node back online", ...new Set(volumes.flatMap(({ Recovery }) => Recovery ?? []))].join("; ")
+      : "Move the data with `skein service move`";
   return prefixProblemsWithHostName(getNodeName(node), [
     volumes.length > 0 &&
-      `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
+      `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. ${fix}`,
     ...(await describeImmovableServices(api, node)),
   ]);
 }

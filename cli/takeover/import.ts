@@ -1,6 +1,7 @@
 import { overlaps } from "../../base/ip/ipv4.ts";
 import { ignoreNotFound } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
+import { isCurrentCopy } from "../../client/volume.ts";
 import type { Info, Network, SecretOrConfig, Service, Swarm } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { takeoverLabel } from "../../model/labels/takeover.ts";
@@ -162,9 +163,9 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
   for (const [name, nodes] of volumes) {
     const mountingNodeIds = [...nodes].map((id) => state.ids[id]);
     const copies = all.filter(({ Name, Content }) => Name === name && Content !== "remote");
-    const unusedCopies = copies.filter(({ NodeID, Stale }) => !mountingNodeIds.includes(NodeID) && !Stale);
+    const unusedCopies = copies.filter((copy) => !mountingNodeIds.includes(copy.NodeID) && isCurrentCopy(copy));
     const path = `/skein/v1/volumes/${encodeURIComponent(name)}`;
-    const isUsedCopyAbandoned = copies.some(({ NodeID, Stale }) => mountingNodeIds.includes(NodeID) && Stale);
+    const isUsedCopyAbandoned = copies.some((copy) => mountingNodeIds.includes(copy.NodeID) && !isCurrentCopy(copy));
     if (mountingNodeIds.length === 1 && isUsedCopyAbandoned)
       await skein.post(`${path}/use?node=${mountingNodeIds[0]}&empty=true`);
     else for (const { NodeID } of unusedCopies) await skein.post(`${path}/forget?node=${NodeID}`);

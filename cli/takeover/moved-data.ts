@@ -1,3 +1,5 @@
+import { getCopyKind } from "../../client/compat/copy-state.ts";
+import { isCurrentCopy } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
@@ -30,7 +32,7 @@ export function locateData(spec: ServiceSpec, replicas: readonly Replica[], copi
       const usedNodeIds = replicas.flatMap((other, at) => (volumeNames[at]?.includes(name) ? other.nodeId : []));
       const others = all.filter((copy) => isCurrent(copy) && !usedNodeIds.includes(copy.NodeID));
       // An old copy is deleted some time after a move.
-      const isOutdated = own === undefined ? others.length > 0 : own.Stale || own.Superseded === true;
+      const isOutdated = own === undefined ? others.length > 0 : !isCurrentCopy(own) || getCopyKind(own) === "outdated";
       return { name, isOutdated, own, otherNodeIds: others.map(({ NodeID }) => NodeID) };
     });
     const outdated = volumes.find(({ isOutdated }) => isOutdated);
@@ -46,8 +48,8 @@ export function locateData(spec: ServiceSpec, replicas: readonly Replica[], copi
   return { nodeIds, problems };
 }
 
-function isCurrent({ Stale, Superseded, Reserved, Deleted, Content }: VolumeCopy): boolean {
-  return !Stale && !Superseded && !Reserved && !Deleted && Content !== "remote";
+function isCurrent(copy: VolumeCopy): boolean {
+  return ["current", "chosen", "unconfirmed"].includes(getCopyKind(copy)) && copy.Content !== "remote";
 }
 
 export function listVolumeNames(

@@ -13,7 +13,7 @@ export const list = command({
   usage: "volume ls [OPTIONS]",
   summary: "List volumes on all nodes",
   about:
-    "List each copy of every named volume with its node, its size and the services that mount it. Anonymous volumes are not listed.",
+    "List each copy of every named volume with its node, its size, the services that mount it, and its age. The age of an old or abandoned copy is the time since it was last current. Anonymous volumes are not listed.",
   examples: [
     ["skein volume ls", "List all volumes"],
     ["skein volume ls --node w1", "List the volumes on w1"],
@@ -34,7 +34,15 @@ export const list = command({
       const Status =
         Copy === undefined ? "standby (incomplete)" : `standby (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
       const { Hostname: Node, NodeID } = Target;
-      return Volumes.map((Name) => ({ Name, Node, NodeID, Status, Size: "N/A", Services: ServiceName }));
+      return Volumes.map((Name) => ({
+        Name,
+        Node,
+        NodeID,
+        Status,
+        Size: "N/A",
+        Services: ServiceName,
+        Age: formatCopyAge(Copy),
+      }));
     });
     const rows = copies
       .map((copy) => ({
@@ -44,6 +52,7 @@ export const list = command({
         Status: formatCopyStatus(copy),
         Size: copy.Size === undefined ? "N/A" : formatBytes(copy.Size),
         Services: copy.Services.join(","),
+        Age: formatCopyAge(copy),
       }))
       .concat(standbyRows)
       .sort((left, right) => compareNatural(left.Name, right.Name) || compareNatural(left.Node, right.Node));
@@ -58,9 +67,14 @@ export const list = command({
       Status: "STATUS",
       Size: "SIZE",
       Services: "SERVICES",
+      Age: "AGE",
     };
-    const table = "{{.Name}}\t{{.Node}}\t{{.Status}}\t{{.Size}}\t{{.Services}}";
+    const table = "{{.Name}}\t{{.Node}}\t{{.Status}}\t{{.Size}}\t{{.Services}}\t{{.Age}}";
     printList(terminal, { titles, table, rows }, values);
     return 0;
   },
 });
+
+function formatCopyAge({ AgeSeconds }: Pick<VolumeCopy, "AgeSeconds"> = {}): string {
+  return AgeSeconds === undefined ? "N/A" : formatAge(AgeSeconds * 1_000);
+}

@@ -31,6 +31,7 @@ import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
+import { findRecoveryHint } from "../volume/recovery.ts";
 import { listSuccessors, traceReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
@@ -218,7 +219,12 @@ export function rejectRemovalWithData(
   const names = neededCopies.slice(0, 10).map(({ name }) => name);
   const cause = `it stores the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
   const fix = `with --force, tasks that need the data stay pending until the host rejoins or you restore the data`;
-  throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
+  const hints = new Set(
+    neededCopies.slice(0, 10).flatMap((copy) => findRecoveryHint(draft, copy, findUsers(copy)) ?? []),
+  );
+  throw precondition(
+    `node ${getHostname(node) || id} can't be removed without --force: ${[cause, fix, ...hints].join("; ")}`,
+  );
 }
 
 /**

@@ -8,8 +8,8 @@ import { findRetryableReturn } from "../features/moves/move-start.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
-import { formatLostDataHint } from "./hints.ts";
 import { findLostSource } from "./move-checks.ts";
+import { formatLostDataHint } from "./recovery.ts";
 
 const nodeId = asId<"node">("m1");
 
@@ -98,7 +98,7 @@ function loseSourceDuringSwitch() {
   for (const line of ["holds w2 data wal", "move db fail", "kill w1"]) scenario.run(line);
   const { id: moveId } = world.state.serviceByName("db").move;
   const release = (name, outcome) => world.mustRun({ kind: "releaseVolume", id: `w2/${name}`, moveId, outcome });
-  const lost = { names: ["data", "wal"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
+  const lost = { names: ["data", "wal"], hostname: "w1", serviceName: "db", labels: {}, slot: 1 };
   return { scenario, world, release, getHint: () => formatLostDataHint(world.state, lost) };
 }
 
@@ -217,7 +217,7 @@ test("keeps and offers all volumes of a failed move if the source has lost one o
     expect(findLostSource(world.state, world.state.volume(`w2/${name}`))).toBe("w1");
     release(name, "modified");
   }
-  const lost = { names: ["data"], hostname: "w1", serviceName: "db", labels: {}, slotFlag: "" };
+  const lost = { names: ["data"], hostname: "w1", serviceName: "db", labels: {}, slot: 1 };
   expect(formatLostDataHint(world.state, lost)).toContain("volume use data wal --node w2");
 });
 

@@ -1,13 +1,9 @@
 import type { NodeId } from "../../base/id.ts";
-import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
-import { stackLabel } from "../../model/labels/affinity.ts";
-import { backupLabel } from "../../model/labels/features/backups.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
   getOldCopy,
-  getReservation,
   getRetirementTime,
   getSuccessorHost,
   isDeletedCopy,
@@ -16,22 +12,10 @@ import {
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
-import { isComplete } from "../../model/volume/standby.ts";
-import { getAvailability, isDetached } from "./copies.ts";
-import { listReplacements, traceReplacements } from "./replica-copies.ts";
+import { getAvailability } from "./copies.ts";
+import { listReplacements, type ReplicaData, type SpareCopy, traceReplacements } from "./replica-copies.ts";
 
 /* The advice for a task that waits for its volume data. Fixes that keep data come first. */
-
-interface LostData {
-  readonly names: readonly string[];
-  readonly hostname: string;
-  readonly serviceName: string;
-  readonly labels: Labels;
-  /** See `formatSlotFlag`. */
-  readonly slotFlag: string;
-  /** Set if the node still has the replica's other volumes, so that a backup is restored in place. */
-  readonly hasOtherData?: boolean;
-}
 
 /** Returns the flag with which a restore or recovery selects the slot. Only a service with several replicas needs it. */
 export function formatSlotFlag(service: Service | undefined, slot: number): string {
@@ -42,53 +26,6 @@ export function formatSlotFlag(service: Service | undefined, slot: number): stri
 export function hasNoReportedFiles(view: View, names: readonly string[]): boolean {
   const copies = names.flatMap((name) => [...view.volumesNamed(name)]);
   return copies.length > 0 && copies.every(({ content, storeId }) => content !== "data" && storeId !== undefined);
-}
-
-/**
- * Returns the ways to continue without a node's data. Starting with an empty volume is offered only if there is no
- * standby copy, backup or old copy, or if the volumes are so new that there may be no backup yet.
- */
-export function formatLostDataHint(view: View, lost: LostData): string {
-  const { names, hostname, serviceName, labels, slotFlag } = lost;
-  const volumes = names.join(" ");
-  const copies = [...view.volumesNamed(names[0] ?? "")].filter(
-    (copy) =>
-      getSuccessorHost(copy) === hostname &&
-      getReservation(copy) === undefined &&
-      copy.content === "data" &&
-      getAvailability(view, copy) === "available" &&
-      !isPartlyMoved(view, copy, names),
-  );
-  const movedCopy = copies.find((copy) => getOldCopy(copy)?.completeAt !== undefined);
-  const oldCopy = copies.find((copy) => getOldCopy(copy)?.completeAt === undefined);
-  const restore =
-    lost.hasOtherData === true ? `backup restore ${serviceName}` : `service recover ${serviceName} --from-backup`;
-  const fixes = [
-    ...(movedCopy === undefined
-      ? []
-      : [`use ${describeMovedCopy(movedCopy)} with ${formatUseMovedCopy(view, movedCopy)}`]),
-    ...listStandbyFixes(view, lost),
-    ...(backupLabel.to in labels ? [`restore a backup with "skein ${restore}${slotFlag}"`] : []),
-    ...(oldCopy === undefined
-      ? []
-      : [
-          `return to the older data on ${oldCopy.hostname} with "skein volume use ${volumes} --node ${oldCopy.hostname}"`,
-        ]),
-  ];
-  const lastResort = `start with an empty volume by running "skein volume forget ${volumes} --node ${hostname}"`;
-  if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
-  return `if the data is permanently lost, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
-}
-
-/** Only the target of a failed move knows whether it has received all of the data. */
-function listCleanupFixes(view: View, { names, serviceName }: LostData): readonly string[] {
-  const move = view.serviceByName(serviceName)?.move;
-  if (move?.stoppedAt === undefined) return [];
-  const copy = names
-    .flatMap((name) => [...view.volumesNamed(name)])
-    .find((each) => getReservation(each)?.by === move.id);
-  if (copy === undefined || isDetached(view, copy)) return [];
-  return [`wait until ${copy.hostname} is up and has checked whether a failed move left a complete copy there`];
 }
 
 /** Returns a clause that says what happened to the copy, followed by the fix that brings the copy back. */
@@ -102,15 +39,15 @@ export function describeDetachedCopy(view: View, copy: Volume): string {
   return `was on ${hostname}, but that node now has a different host or Docker data directory; stop the service and restore the volume`;
 }
 
-/** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
-export function isPartlyMoved(view: View, copy: Volume, names: readonly string[]): boolean {
-  return names.some(
-    (name) => getOldCopy(view.volume(volumeId(copy.nodeId, name)))?.completeAt !== getOldCopy(copy)?.completeAt,
-  );
+/** Returns the quoted command that selects the copy. A volume that is empty there, such as one for sockets, needs --empty. */
+export function formatUseSpareCopy(view: View, { names }: ReplicaData, { copies: [first] }: SpareCopy): string {
+  if (getOldCopy(first)?.why === "failed-move") return formatUseMovedCopy(view, first);
+  const hasEmpty = names.some((name) => view.volume(volumeId(first.nodeId, name))?.content === "empty");
+  return `"skein volume use ${names.join(" ")} --node ${first.hostname}${hasEmpty ? " --empty" : ""}"`;
 }
 
 /** The command names all volumes of the failed move, because a task cannot start if they are on different nodes. */
-export function formatUseMovedCopy(view: View, moved: Volume): string {
+function formatUseMovedCopy(view: View, moved: Volume): string {
   const { nodeId, hostname, stack } = moved;
   const names = [...view.volumes()]
     .filter((copy) => copy.nodeId === nodeId && getOldCopy(copy)?.completeAt === getOldCopy(moved)?.completeAt)
@@ -122,35 +59,6 @@ export function formatUseMovedCopy(view: View, moved: Volume): string {
 /** Includes the time, because the task may have run on the source again since the move failed. */
 export function describeMovedCopy(copy: Volume): string {
   return `the complete copy from ${new Date(getRetirementTime(copy) ?? 0).toISOString()} that a failed move left on ${copy.hostname}`;
-}
-
-function listStandbyFixes(view: View, lost: LostData): readonly string[] {
-  const { names, hostname, serviceName, labels, slotFlag } = lost;
-  const standbys = [...view.standbys()].filter(
-    (standby) =>
-      isComplete(standby) &&
-      standby.isMissing !== true &&
-      view.node(standby.to) !== undefined &&
-      names.some((name) => standby.volumes.includes(name)),
-  );
-  const own = standbys.filter(({ serviceId }) => view.service(serviceId)?.spec.Name === serviceName);
-  if (own.length > 0) {
-    const failover = formatFailoverHint(serviceName, slotFlag);
-    const isUsable = own.some(({ volumes }) => names.every((name) => volumes.includes(name)));
-    return [isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`];
-  }
-  // After a rename, the copy belongs to the service with the old name. Services of other stacks must stay hidden.
-  return standbys.flatMap(({ serviceId, slot, stack, from }) => {
-    const owner = view.service(serviceId);
-    const isSameData = names.some((name) => view.volume(volumeId(from, name))?.hostname === hostname);
-    return owner !== undefined && owner.removedAt === undefined && stack === labels[stackLabel] && isSameData
-      ? [formatFailoverHint(owner.spec.Name, formatSlotFlag(owner, slot))]
-      : [];
-  });
-}
-
-function formatFailoverHint(serviceName: string, slotFlag: string): string {
-  return `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
 }
 
 /** A failover needs the service to have the same volumes as its standby copy. */

@@ -33,11 +33,10 @@ import {
   describeDetachedCopy,
   explainOutdatedCopies,
   explainUnconfirmedCopies,
-  formatLostDataHint,
   formatOtherCopyHint,
-  formatSlotFlag,
   formatSplitVolumesHint,
 } from "./hints.ts";
+import { formatLostDataHint } from "./recovery.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
@@ -198,8 +197,8 @@ export class VolumeLocator {
     if (lost !== undefined) {
       const names = copies.filter(({ nodeId }) => nodeId === lost.nodeId).map(({ name }) => name);
       const { Name: serviceName, Labels: labels } = this.#service.spec;
-      const [hostname, slotFlag] = [lost.hostname || lost.nodeId, formatSlotFlag(this.#service, slot)];
-      const hint = formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slotFlag });
+      const hostname = lost.hostname || lost.nodeId;
+      const hint = formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slot });
       return `the data on ${hostname} is unavailable; ${hint}`;
     }
     const names = [...new Set(copies.map(({ name }) => name))];
@@ -289,12 +288,11 @@ export class VolumeLocator {
     const { Name: serviceName, Labels: labels } = this.#service.spec;
     // With several replicas, the other copies belong to the other replicas.
     const otherCopyHint = this.#slotCount <= 1 ? formatOtherCopyHint(this.#view, detachedCopies) : undefined;
-    const slotFlag = formatSlotFlag(this.#service, slot);
     const hasOtherData = copies.some(
       (other) => mayHoldLocalData(other) && getAvailability(this.#view, other) === "available",
     );
     const hint =
-      otherCopyHint ?? formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slotFlag, hasOtherData });
+      otherCopyHint ?? formatLostDataHint(this.#view, { names, hostname, serviceName, labels, slot, hasOtherData });
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; ${hint}` };
   }
 

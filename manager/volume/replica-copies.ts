@@ -1,14 +1,65 @@
+import type { Instant } from "../../base/clock.ts";
 import type { View } from "../../model/cluster/view.ts";
-import type { Volume } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import {
+  getOldCopy,
+  getReservation,
+  getRetirementTime,
   getSuccessorHost,
   isDeletedCopy,
   isOutdatedCopy,
   isRetiredCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
+import { getAvailability } from "./copies.ts";
 
 /* Finds the copies that are versions of the same data. Replicas can keep unrelated copies under one volume name. */
+
+/** Some volumes of one replica, and the node that has or had their current data. */
+export interface ReplicaData {
+  readonly names: readonly string[];
+  readonly hostname: string;
+}
+
+/** An earlier version of a replica's volumes on one node. */
+export interface SpareCopy {
+  readonly copies: readonly [Volume, ...Volume[]];
+  /** The copy has no writes from after this time. */
+  readonly dataAt: Instant;
+}
+
+/** Returns the replica's earlier copies that a user could select now, newest first. */
+export function findReplicaCopies(view: View, { names, hostname }: ReplicaData): readonly SpareCopy[] {
+  const usable = names
+    .flatMap((name) => listPredecessors(view, name, hostname))
+    .filter((copy) => copy.content === "data" && getReservation(copy) === undefined)
+    .filter((copy) => getAvailability(view, copy) === "available" && !isPartlyMoved(view, copy, names));
+  return [...Map.groupBy(usable, ({ nodeId }) => nodeId).values()]
+    .flatMap(([first, ...more]): SpareCopy[] =>
+      first === undefined ? [] : [{ copies: [first, ...more], dataAt: getRetirementTime(first) ?? 0 }],
+    )
+    .sort((left, right) => right.dataAt - left.dataAt);
+}
+
+/** Returns the copies that the copy on `hostname` has replaced, directly or over several moves. */
+function listPredecessors(view: View, name: string, hostname: string): readonly Volume[] {
+  const copies = [...view.volumesNamed(name)];
+  // The chain ends at any other copy that is in use, because that copy belongs to another replica.
+  const chain = copies.filter(isRetiredCopy);
+  return chain.filter((copy) => {
+    // A move may have overwritten a copy in the chain, or that copy may have expired.
+    const recorded = listReplacements(view, copy).filter((other) => !isRetiredCopy(other));
+    if (recorded.length > 0) return recorded.every((other) => other.hostname === hostname);
+    return [copy, ...listSuccessors(chain, copy)].some((each) => getSuccessorHost(each) === hostname);
+  });
+}
+
+/** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
+function isPartlyMoved(view: View, copy: Volume, names: readonly string[]): boolean {
+  return names.some(
+    (name) => getOldCopy(view.volume(volumeId(copy.nodeId, name)))?.completeAt !== getOldCopy(copy)?.completeAt,
+  );
+}
 
 /** Returns the current copies that took this copy's place, even if the data has moved again since then. */
 export function listReplacements(view: View, old: Volume): readonly Volume[] {

@@ -1,4 +1,5 @@
 import type { VolumeContent } from "../cluster/volume.ts";
+import type { CopyState } from "../volume/copy-state.ts";
 
 /** One node's copy of a named volume, as returned by `GET /skein/v1/volumes` and `GET /skein/v1/volumes/{name}`. */
 export interface VolumeCopy {
@@ -6,6 +7,12 @@ export interface VolumeCopy {
   readonly NodeID: string;
   readonly Hostname: string;
   readonly Availability: "available" | "unreachable" | "missing" | "removed";
+  /** Older managers send only the flags below. Read the state with `getCopyKind`. */
+  readonly State?: CopyState["kind"];
+  /** The time since the copy was replaced or abandoned, or otherwise since it was first recorded. */
+  readonly AgeSeconds?: number;
+  /** The ways to continue, best first, if a service needs this copy and the copy is lost. */
+  readonly Recovery?: string;
   /** True if the copy is `missing` because the volume was deleted on its node. */
   readonly Deleted?: boolean;
   readonly Content: VolumeContent;

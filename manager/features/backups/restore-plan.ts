@@ -13,13 +13,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
-import {
-  getOldCopy,
-  getReservation,
-  getSuccessorHost,
-  isOutdatedCopy,
-  mayHoldLocalData,
-} from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, isOutdatedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -32,16 +26,11 @@ import {
   type ReplicaVolume,
 } from "../../operations/replica.ts";
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
-import { isAwaitingFirstReplicas, listSlots } from "../../operations/slots.ts";
+import { isAwaitingFirstReplicas } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
-import {
-  describeMovedCopy,
-  explainOutdatedCopies,
-  formatSlotFlag,
-  formatUseMovedCopy,
-  isPartlyMoved,
-} from "../../volume/hints.ts";
-import { listReplacements } from "../../volume/replica-copies.ts";
+import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
+import { findReplicaCopies, listReplacements } from "../../volume/replica-copies.ts";
+import { listSlots } from "../../volume/slot-data.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
@@ -328,29 +317,16 @@ export function describeOutdatedDestination(view: View, replica: Replica, nodeId
 /** A move leaves an old copy behind. */
 function describeNewerOldCopies(view: View, replica: Replica, time: number): readonly string[] {
   const lostCopies = listOwnCopies(view, replica).filter((copy) => !isReachable(view, copy));
-  const lostNames = lostCopies.map(({ name }) => name);
-  const oldCopies = lostCopies.flatMap(({ name, hostname }) =>
-    [...view.volumesNamed(name)].filter(
-      (copy) =>
-        getSuccessorHost(copy) === hostname &&
-        copy.content === "data" &&
-        (getOldCopy(copy)?.completeAt ?? getOldCopy(copy)?.since ?? 0) > time &&
-        !isPartlyMoved(view, copy, lostNames) &&
-        isReachable(view, copy),
-    ),
-  );
-  return [...Map.groupBy(oldCopies, ({ hostname }) => hostname)].map(([hostname, copies]) => {
-    const names = copies.map(({ name }) => name);
-    const [first] = copies;
+  return [...Map.groupBy(lostCopies, ({ hostname }) => hostname)].flatMap(([hostname, copies]) => {
+    const lost = { hostname, names: copies.map(({ name }) => name) };
+    const [spare] = findReplicaCopies(view, lost);
+    if (spare === undefined || spare.dataAt <= time) return [];
+    const [first] = spare.copies;
     const cause =
-      first === undefined || getOldCopy(first)?.completeAt === undefined
-        ? `node ${hostname} has an old copy of ${names.join(", ")} that was replaced at ${new Date(getOldCopy(first)?.since ?? 0).toISOString()}, after the backup was made`
-        : `${describeMovedCopy(first)} is newer than the backup`;
-    const command =
-      first === undefined || getOldCopy(first)?.completeAt === undefined
-        ? `"skein volume use ${names.join(" ")} --node ${hostname}"`
-        : formatUseMovedCopy(view, first);
-    return `${cause}: to use that copy instead, run ${command}`;
+      getOldCopy(first)?.why === "failed-move"
+        ? `${describeMovedCopy(first)} is newer than the backup`
+        : `node ${first.hostname} has an old copy of ${spare.copies.map(({ name }) => name).join(", ")} that was replaced at ${new Date(spare.dataAt).toISOString()}, after the backup was made`;
+    return [`${cause}: to use that copy instead, run ${formatUseSpareCopy(view, lost, spare)}`];
   });
 }
 

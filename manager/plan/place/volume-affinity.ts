@@ -19,8 +19,9 @@ import {
   getVolumeNames,
   getVolumeNode,
 } from "../../volume/copies.ts";
-import { formatLostDataHint, formatSlotFlag, hasNoReportedFiles } from "../../volume/hints.ts";
+import { hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
+import { formatLostDataHint } from "../../volume/recovery.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -220,8 +221,7 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
   const hostname = getHostname(node) || node.id;
   if (node.status.state === "down") {
     const names = getVolumeNames(task, getTemplateNode(node.id, node));
-    const slotFlag = formatSlotFlag(view.service(task.serviceId), slot);
-    return `bring ${hostname} back online; ${formatLostDataHint(view, { names, hostname, serviceName, labels, slotFlag })}`;
+    return `bring ${hostname} back online; ${formatLostDataHint(view, { names, hostname, serviceName, labels, slot })}`;
   }
   if (node.status.state !== "ready") return `the task starts when ${hostname} is ready`;
   // The advice must not depend on other nodes, because their failure does not make the planner revisit this task.

@@ -7,8 +7,10 @@ import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import {
+  getCopyState,
   getOldCopy,
   getReservation,
+  getRetirementTime,
   isChosenCopy,
   isDeletedCopy,
   isOutOfUse,
@@ -17,6 +19,7 @@ import {
 } from "../../../../model/volume/copy-state.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
+import { findRecoveryHint } from "../../../volume/recovery.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { formatRfc3339 } from "../../convert/meta.ts";
@@ -44,7 +47,7 @@ async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Pr
   const node = query.get("node") ?? "";
   const copies = node === "" ? all : filterCopiesOnCurrentNode(manager.view(), all, node);
   const usage = includesSize ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
-  return json(200, convertCopies(manager.view(), copies, usage));
+  return json(200, convertCopies(manager, copies, usage));
 }
 
 async function inspectVolume(manager: ManagerBackend, { params, caller, signal }: Call): Promise<ApiResponse> {
@@ -53,7 +56,7 @@ async function inspectVolume(manager: ManagerBackend, { params, caller, signal }
   // Omit the containers for a caller limited to certain stacks, because containers of other stacks may also mount the
   // volume.
   const usage = await requestUsage(manager, copies, { withContainers: caller.stacks === undefined, signal });
-  const details: VolumeDetails = { Name: name, Copies: convertCopies(manager.view(), copies, usage) };
+  const details: VolumeDetails = { Name: name, Copies: convertCopies(manager, copies, usage) };
   return json(200, details);
 }
 
@@ -138,12 +141,19 @@ async function requestUsage(
   return usage;
 }
 
-function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap<string, VolumeUsage>): VolumeCopy[] {
+function convertCopies(
+  manager: ReadBackend,
+  copies: readonly Volume[],
+  usage: ReadonlyMap<string, VolumeUsage>,
+): VolumeCopy[] {
+  const view = manager.view();
   const findMountingServices = createUserLookup(view);
   return copies.map((copy) => {
     const { bytes, containers } = usage.get(copy.id) ?? {};
     const users = findMountingServices(copy);
     const tasks = users.length === 0 ? [] : findMountingTasks(view, copy);
+    const recovery = findRecoveryHint(view, copy, users);
+    const ageMs = manager.now() - (getRetirementTime(copy) ?? copy.meta.createdAt);
     const old = getOldCopy(copy);
     return {
       Name: copy.name,
@@ -151,6 +161,9 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       Hostname: copy.hostname,
       Availability: getAvailability(view, copy),
       ...(isDeletedCopy(copy) && { Deleted: true }),
+      State: getCopyState(copy).kind,
+      AgeSeconds: Math.max(0, Math.floor(ageMs / 1_000)),
+      ...(recovery !== undefined && { Recovery: recovery }),
       Content: copy.content,
       Stale: isOutOfUse(copy),
       ...(isSuperseded(copy) && { [getReservation(copy) === undefined ? "Superseded" : "Reserved"]: true }),

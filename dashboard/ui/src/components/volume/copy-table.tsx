@@ -1,6 +1,8 @@
 import { Ban, Check } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
+import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { sendChange } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
@@ -8,7 +10,7 @@ import { Table } from "../table.tsx";
 import { ActionMenu } from "../ui/action-menu.tsx";
 import { formatCommand, HostLink, Timestamp } from "./shared.tsx";
 import { CopyState, VolumeSize } from "./volume-table.tsx";
-import { getCopyKey, isCurrentCopy, isOutdatedCopy, volumesPath } from "./volumes.ts";
+import { getCopyKey, needsChoice, volumesPath } from "./volumes.ts";
 
 /** Lists each node's copy of one volume. */
 export function CopyTable({
@@ -75,7 +77,7 @@ function CopyActions({
   readonly others: readonly VolumeCopy[];
 }): ReactNode {
   const { Name, NodeID, Hostname, Availability, Content } = copy;
-  if (copy.Reserved === true || Content === "remote") return undefined;
+  if (getCopyKind(copy) === "reserved" || Content === "remote") return undefined;
   const path = `${volumesPath}/${encodeURIComponent(Name)}`;
   // Use the ID for an unavailable node, because its hostname may now belong to another node.
   const node = Availability === "available" ? Hostname : NodeID;
@@ -85,7 +87,7 @@ function CopyActions({
   const isInUse = copy.Tasks.length > 0 && Availability === "available";
   return (
     <>
-      {Availability === "available" && (others.length > 0 || !isCurrentCopy(copy) || isOutdatedCopy(copy)) && (
+      {Availability === "available" && (others.length > 0 || !isCurrentCopy(copy) || needsChoice(copy)) && (
         <Action
           requiresAdmin
           variant="danger"

@@ -1,6 +1,8 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
+import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../../model/api/volume-responses.ts";
 import { getVolumePath } from "../../data/navigation.ts";
 import { usePolling } from "../../data/use-polling.ts";
@@ -10,14 +12,7 @@ import { Card, PageHeader } from "../ui/layout.tsx";
 import { CopyTable } from "./copy-table.tsx";
 import { Banner, HostLink, ServiceLinks } from "./shared.tsx";
 import { CopyState, sizeIntervalMs, VolumeSize } from "./volume-table.tsx";
-import {
-  getCopyKey,
-  getRestoredVolume,
-  isCurrentCopy,
-  isOutdatedCopy,
-  isUnavailableCopy,
-  volumesPath,
-} from "./volumes.ts";
+import { getCopyKey, getRestoredVolume, isOutdatedCopy, isUnavailableCopy, volumesPath } from "./volumes.ts";
 
 /** The copies of one volume, with the current copies first. */
 export type Copies = readonly [VolumeCopy, ...VolumeCopy[]];
@@ -48,7 +43,7 @@ interface VolumeSummaryProps {
 
 export function VolumeSummary({ copies: listed, version = "", lastBackup, children }: VolumeSummaryProps): ReactNode {
   const [{ Name, Stack = "", Hostname }] = listed;
-  const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.Reserved}`).join()}`;
+  const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${getCopyKind(copy)}`).join()}`;
   const { data, error } = usePolling<VolumeDetails>(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
   const isMeasuring = data === undefined && error === "";
   const copies = listed.map((copy): VolumeCopy => {
@@ -126,7 +121,8 @@ export function UnavailableBanner({
     );
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
-  const [cause, fix] = unavailabilityMessages[copy.Deleted === true ? "deleted" : copy.Availability];
+  const isDeleted = getCopyKind(copy) === "deleted";
+  const [cause, fix] = unavailabilityMessages[isDeleted ? "deleted" : copy.Availability];
   const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
   const options = [
     hasStandby && "fail over to the standby copy",
@@ -138,7 +134,7 @@ export function UnavailableBanner({
     <Banner
       tone="bad"
       icon={TriangleAlert}
-      title={`The data ${copy.Deleted === true ? "was" : "is"} on ${copy.Hostname}, which ${cause}`}
+      title={`The data ${isDeleted ? "was" : "is"} on ${copy.Hostname}, which ${cause}`}
       actions={recover}
     >
       <p>Tasks that need this data cannot start on another node. {fix}</p>
@@ -146,6 +142,7 @@ export function UnavailableBanner({
         If the data is permanently lost, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin
         can choose or abandon a copy under “Copies”.
       </p>
+      {copy.Recovery !== undefined && <p className="soft">With the CLI, newest data first: {copy.Recovery}.</p>}
     </Banner>
   );
 }

@@ -1,11 +1,9 @@
-import { formatCopyStatus } from "../../../../../client/volume.ts";
+import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
+import { formatCopyStatus, isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
 
-/** Whether tasks can still mount the copy, or are waiting for it. */
-export function isCurrentCopy({ Stale, Reserved }: VolumeCopy): boolean {
-  return !Stale && Reserved !== true;
-}
+export { isCurrentCopy };
 
 /** Whether the copy holds the volume's current data but is unavailable, for example because its node is down. */
 export function isUnavailableCopy(copy: VolumeCopy): boolean {
@@ -14,12 +12,17 @@ export function isUnavailableCopy(copy: VolumeCopy): boolean {
 
 /** Whether tasks wait for a user's choice, because a recovered cluster state lacks the copy's replacement. */
 export function isOutdatedCopy(copy: VolumeCopy): boolean {
-  return isCurrentCopy(copy) && copy.Superseded === true;
+  return getCopyKind(copy) === "outdated";
+}
+
+/** Whether tasks wait until a user selects this copy or another copy. */
+export function needsChoice(copy: VolumeCopy): boolean {
+  return isOutdatedCopy(copy) || getCopyKind(copy) === "unconfirmed";
 }
 
 export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad" | "off", string] {
   const label = formatCopyStatus(copy);
-  if (isUnavailableCopy(copy) || isOutdatedCopy(copy)) return ["bad", label];
+  if (isUnavailableCopy(copy) || needsChoice(copy)) return ["bad", label];
   if (label === "reserved" || label === "chosen") return ["busy", label];
   return [label === "in use" ? "good" : "off", label];
 }

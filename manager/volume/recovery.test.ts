@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { formatLostDataHint } from "./recovery.ts";
+
+/** Moves the volume from m1 through the nodes, and runs the lines. */
+function moveThrough(nodes: string, lines: string): ScenarioRunner {
+  const scenario = new ScenarioRunner();
+  const script = [
+    "store m1; holds m1; create db volume=data:/data; work; holds m1 data",
+    ...["w1", "w2"].map((node) => `nodes ${node}; store ${node}; holds ${node}`),
+    ...nodes.split(" ").map((node) => `move db ${node}; move db stop; work; move db commit; holds ${node} data; work`),
+    lines,
+  ];
+  for (const line of script.join("; ").split("; ")) {
+    scenario.world.now += 1;
+    scenario.run(line);
+  }
+  return scenario;
+}
+
+test.each([
+  ["the newest of several old copies", "w2 w1 w2", "kill w2", "w1"],
+  ["an earlier copy if the newest old copy is lost too", "w1 w2", "kill w1; kill w2", "m1"],
+  ["an earlier copy if the newest old copy was removed", "w1 w2", "holds w1; kill w2", "m1"],
+])("recommends %s", (_, nodes, loss, best) => {
+  const scenario = moveThrough(nodes, loss);
+  for (const output of [scenario.run("tasks db"), scenario.run("noderm w2")])
+    expect(output.match(/skein volume \w+ data --node \w+/g)).toEqual([`skein volume use data --node ${best}`]);
+});
+
+test.each([
+  ["newer", 1, /restore a backup.*older data/],
+  ["older", -1, /older data.*restore a backup/],
+])("ranks a backup that is %s than the old copy by its time", (_, offset, order) => {
+  const { state } = moveThrough("w1", "kill w1").world;
+  const lastGoodAt = state.volume("m1/data").supersededAt + offset;
+  state.backupSchedule = () => ({ slots: { 1: { lastGoodAt } } });
+  const lost = {
+    names: ["data"],
+    hostname: "w1",
+    serviceName: "db",
+    labels: { "skein.backup.to": "offsite" },
+    slot: 1,
+  };
+  expect(formatLostDataHint(state, lost)).toMatch(order);
+});

@@ -1,0 +1,160 @@
+import type { Instant } from "../../base/clock.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { backupLabel } from "../../model/labels/features/backups.ts";
+import { getServingService } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import { getOldCopy, getReservation, mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { isComplete } from "../../model/volume/standby.ts";
+import {
+  findLatestVolumeNode,
+  followsVolumes,
+  getAvailability,
+  getNextTask,
+  getTemplateNode,
+  getVolumeNames,
+  isDetached,
+} from "./copies.ts";
+import {
+  describeMovedCopy,
+  formatSlotFlag,
+  formatUseSpareCopy,
+  formatVolumeRollbackHint,
+  hasNoReportedFiles,
+} from "./hints.ts";
+import { findReplicaCopies, type ReplicaData, type SpareCopy } from "./replica-copies.ts";
+
+/* Chooses the best way to continue after a replica's data is lost. Task errors carry this advice to every client. */
+
+interface LostData extends ReplicaData {
+  readonly serviceName: string;
+  readonly labels: Labels;
+  readonly slot: number;
+  /** Set if the node still has the replica's other volumes, so that a backup is restored in place. */
+  readonly hasOtherData?: boolean;
+}
+
+interface Recovery {
+  /** The time of the data that the recovery brings back. */
+  readonly dataAt: Instant;
+  readonly advice: string;
+}
+
+/** Returns the best standby copy, backup and earlier copy. The recovery that loses the fewest writes comes first. */
+function listRecoveries(view: View, lost: LostData): readonly Recovery[] {
+  const spares = findReplicaCopies(view, lost).slice(0, 1);
+  return [
+    ...spares.map((spare) => ({ dataAt: spare.dataAt, advice: formatSpareCopyHint(view, lost, spare) })),
+    ...listStandbyRecoveries(view, lost),
+    ...listBackupRecoveries(view, lost),
+  ].sort((left, right) => right.dataAt - left.dataAt);
+}
+
+/**
+ * Returns the ways to continue without a node's data. Starting with an empty volume is offered only if there is no
+ * standby copy, backup or old copy, or if the volumes are so new that there may be no backup yet.
+ */
+export function formatLostDataHint(view: View, lost: LostData): string {
+  const { names, hostname } = lost;
+  const fixes = listRecoveries(view, lost).map(({ advice }) => advice);
+  const lastResort = `start with an empty volume by running "skein volume forget ${names.join(" ")} --node ${hostname}"`;
+  if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
+  return `if the data is permanently lost, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
+}
+
+/** Returns the advice for a copy that these services need, if its node is down or no longer has the data. */
+export function findRecoveryHint(view: View, copy: Volume, users: readonly Service[]): string | undefined {
+  const isLost = isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
+  if (!isLost || !mayHoldLocalData(copy)) return undefined;
+  const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
+  const replicas = users.filter(followsVolumes).flatMap((service) => {
+    const tasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }) => slot);
+    const slots = new Set([...tasks.keys(), ...Object.keys(service.homes ?? {}).map(Number)]);
+    return [...slots].flatMap((slot): LostData[] => {
+      const names = getVolumeNames(getNextTask(getServingService(service), slot), node);
+      const lastNodeId = findLatestVolumeNode(tasks.get(slot) ?? []) ?? service.homes?.[slot] ?? copy.nodeId;
+      if (lastNodeId !== copy.nodeId || !names.includes(copy.name)) return [];
+      const own = names.flatMap((name) => view.volume(volumeId(copy.nodeId, name)) ?? []);
+      const intact = own.filter((each) => getAvailability(view, each) === "available");
+      const { Name: serviceName, Labels: labels } = service.spec;
+      const lostNames = names.filter((name) => !intact.some((each) => each.name === name));
+      return [
+        {
+          names: lostNames,
+          hostname: copy.hostname,
+          serviceName,
+          labels,
+          slot,
+          hasOtherData: intact.some(mayHoldLocalData),
+        },
+      ];
+    });
+  });
+  // If services share the volume, only one of them may have a standby copy or a backup.
+  const getDataTime = (lost: LostData): number => listRecoveries(view, lost)[0]?.dataAt ?? -1;
+  const [best] = replicas.sort((left, right) => getDataTime(right) - getDataTime(left));
+  return best && formatLostDataHint(view, best);
+}
+
+/** Only the target of a failed move knows whether it has received all of the data. */
+function listCleanupFixes(view: View, { names, serviceName }: LostData): readonly string[] {
+  const move = view.serviceByName(serviceName)?.move;
+  if (move?.stoppedAt === undefined) return [];
+  const copy = names
+    .flatMap((name) => [...view.volumesNamed(name)])
+    .find((each) => getReservation(each)?.by === move.id);
+  if (copy === undefined || isDetached(view, copy)) return [];
+  return [`wait until ${copy.hostname} is up and has checked whether a failed move left a complete copy there`];
+}
+
+function formatSpareCopyHint(view: View, lost: LostData, spare: SpareCopy): string {
+  const [first] = spare.copies;
+  const command = formatUseSpareCopy(view, lost, spare);
+  return getOldCopy(first)?.why === "failed-move"
+    ? `use ${describeMovedCopy(first)} with ${command}`
+    : `return to the older data on ${first.hostname}, from ${new Date(spare.dataAt).toISOString()}, with ${command}`;
+}
+
+/** A backup of unknown age comes last. It may not exist, or may be from before the service was created. */
+function listBackupRecoveries(view: View, lost: LostData): readonly Recovery[] {
+  const { serviceName, labels, slot } = lost;
+  if (!(backupLabel.to in labels)) return [];
+  const service = view.serviceByName(serviceName);
+  const restore =
+    lost.hasOtherData === true ? `backup restore ${serviceName}` : `service recover ${serviceName} --from-backup`;
+  const dataAt = (service && view.backupSchedule(service.id)?.slots[slot]?.lastGoodAt) ?? 0;
+  return [{ dataAt, advice: `restore a backup with "skein ${restore}${formatSlotFlag(service, slot)}"` }];
+}
+
+function listStandbyRecoveries(view: View, lost: LostData): readonly Recovery[] {
+  const { names, hostname, serviceName, labels } = lost;
+  const standbys = [...view.standbys()]
+    .filter(isComplete)
+    .filter(
+      (standby) =>
+        standby.isMissing !== true &&
+        view.node(standby.to) !== undefined &&
+        names.some((name) => standby.volumes.includes(name)),
+    );
+  const own = standbys.filter(({ serviceId }) => view.service(serviceId)?.spec.Name === serviceName);
+  if (own.length > 0) {
+    const failover = formatFailoverHint(serviceName, formatSlotFlag(view.serviceByName(serviceName), lost.slot));
+    const isUsable = own.some(({ volumes }) => names.every((name) => volumes.includes(name)));
+    const advice = isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`;
+    return [{ advice, dataAt: Math.max(...own.map(({ capturedAt }) => capturedAt)) }];
+  }
+  // After a rename, the copy belongs to the service with the old name. Services of other stacks must stay hidden.
+  return standbys.flatMap(({ serviceId, slot, stack, from, capturedAt }) => {
+    const owner = view.service(serviceId);
+    const isSameData = names.some((name) => view.volume(volumeId(from, name))?.hostname === hostname);
+    return owner !== undefined && owner.removedAt === undefined && stack === labels[stackLabel] && isSameData
+      ? [{ advice: formatFailoverHint(owner.spec.Name, formatSlotFlag(owner, slot)), dataAt: capturedAt }]
+      : [];
+  });
+}
+
+function formatFailoverHint(serviceName: string, slotFlag: string): string {
+  return `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
+}
