@@ -225,6 +225,9 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./volume/select-copy.ts")).use,
       ),
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
+      rm: entry("Remove a node's unused copy of a volume", async () => (await import("./volume/remove.ts")).remove, [
+        "remove",
+      ]),
     },
   },
   backup: {

@@ -1,9 +1,19 @@
 import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import { CliError } from "../../client/error.ts";
 import type { VolumeCopy, VolumeDecision } from "../../model/api/volume-responses.ts";
-import { type Context, command, createUsageError } from "../command.ts";
+import { type Context, command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
+import {
+  type CopyQuery,
+  dryRunFlag,
+  fetchEffects,
+  formatEffects,
+  getVolumePath,
+  printDryRun,
+  requireNode,
+} from "./preview.ts";
 
 const useUsage = "volume use [OPTIONS] VOLUME [VOLUME...]";
 const forgetUsage = "volume forget [OPTIONS] VOLUME [VOLUME...]";
@@ -21,12 +31,14 @@ export const use = command({
   flags: {
     node: stringFlag("Node that has the copy to use (required)"),
     empty: boolFlag("Allow selecting a node whose copy of the volume is missing or empty"),
+    "dry-run": dryRunFlag,
+    yes: yesFlag,
   },
   arguments: { min: 1 },
-  run: async (context, { node, empty }, names) => {
+  run: async (context, { node, empty, ...flags }, names) => {
     const query = { node: requireNode(node, useUsage), empty: empty === true ? "true" : undefined };
     if (names.length > 1) await requireUsable(context, names, query.node, empty === true);
-    return await postVolumeDecisions(context, names, { action: "use", query });
+    return await postVolumeDecisions(context, names, { action: "use", query, ...flags });
   },
 });
 
@@ -40,16 +52,15 @@ export const forget = command({
     ["skein volume forget $(skein volume ls -q --node w1) --node w1", "Abandon all volumes on w1"],
   ],
   next: "skein service ps SERVICE",
-  flags: { node: stringFlag("Node that has the copy to abandon (required)") },
+  flags: { node: stringFlag("Node that has the copy to abandon (required)"), "dry-run": dryRunFlag, yes: yesFlag },
   arguments: { min: 1 },
-  run: (context, { node }, names) =>
-    postVolumeDecisions(context, names, { action: "forget", query: { node: requireNode(node, forgetUsage) } }),
+  run: (context, { node, ...flags }, names) =>
+    postVolumeDecisions(context, names, {
+      action: "forget",
+      query: { node: requireNode(node, forgetUsage) },
+      ...flags,
+    }),
 });
-
-function requireNode(node: string | undefined, usage: string): string {
-  if (node === undefined || node === "") throw createUsageError("skein: the flag --node is required", usage, 1);
-  return node;
-}
 
 /** Checks all volumes first, because a task cannot start if only some of its volumes are switched to another node. */
 async function requireUsable(
@@ -69,13 +80,32 @@ async function requireUsable(
     );
 }
 
-function postVolumeDecisions(
+interface Decision {
+  readonly action: "use" | "forget";
+  readonly query: CopyQuery;
+  readonly "dry-run"?: boolean | undefined;
+  readonly yes?: boolean | undefined;
+}
+
+async function postVolumeDecisions(
   context: Context,
   names: readonly string[],
-  { action, query }: { readonly action: string; readonly query: Readonly<Record<string, string | undefined>> },
+  { action, query, "dry-run": isDryRun, yes }: Decision,
 ): Promise<number> {
-  return forEachName(context, names, async (name) => {
-    const path = `/skein/v1/volumes/${encodeURIComponent(name)}/${action}`;
+  const effects: string[] = [];
+  for (const name of yes === true && isDryRun !== true ? [] : names) {
+    try {
+      effects.push(...(await fetchEffects(context, getVolumePath(name), { ...query, action })));
+    } catch (error) {
+      if (isDryRun === true || !(error instanceof CliError)) throw error;
+      // Older managers have no preview, and one rejected volume does not stop the changes to the other volumes.
+      effects.push(`try to ${action} volume ${name} on ${query["node"]} (${error.message})`);
+    }
+  }
+  if (isDryRun === true) return printDryRun(context, effects);
+  await confirmDataLoss(context, { yes, summary: formatEffects(effects).join("\n") });
+  return await forEachName(context, names, async (name) => {
+    const path = `${getVolumePath(name)}/${action}`;
     const { Warnings } = await context.api.post<VolumeDecision>(path, { query });
     for (const warning of Warnings) context.terminal.warn(`Warning: ${warning}\n`);
     return name;

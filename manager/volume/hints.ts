@@ -88,7 +88,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
 
 /** Returns the advice for a copy that is in the way. */
 export function formatRemoveCopyHint(copy: Volume): string {
-  const hint = `if its data is not needed, remove its exited containers and run "docker volume rm ${copy.name}" on that node`;
+  const hint = `if its data is not needed, run "skein volume rm ${copy.name} --node ${copy.hostname}"`;
   return isPermanentOldCopy(copy)
     ? `${hint} (this copy may be the only record of the last writes before the switch to ${getSuccessorHost(copy)})`
     : hint;

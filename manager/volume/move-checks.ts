@@ -42,7 +42,7 @@ import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
  * The preconditions of a volume move. The leader checks them when the move starts, and again after every Raft commit.
  */
 
-type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "returnOf">;
+export type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "returnOf">;
 
 /**
  * Whether a task of this slot may start or keep running on its drained node. This is allowed if the slot's volumes are

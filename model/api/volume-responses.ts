@@ -53,6 +53,12 @@ export interface VolumeDecision {
   readonly Warnings: readonly string[];
 }
 
+/** The response of `POST /skein/v1/volumes/{name}/preview` and `POST /skein/v1/services/{id}/move/preview`. */
+export interface ChangePreview {
+  /** Each effect starts with a verb, as in "abandon volume data on w1". */
+  readonly Effects: readonly string[];
+}
+
 /** The response of `GET /skein/v1/services/{id}/move`. */
 export interface ServiceMove {
   readonly ID: string;

@@ -128,3 +128,8 @@ export interface MoveProgress {
 }
 
 export const initialMoveProgress: MoveProgress = { bytes: 0, pass: 0, passBytes: 0, passDoneBytes: 0, deltaMs: 0 };
+
+/** A restore or a failed move keeps the replaced data in VOLUME.before-ID. For such a name, returns VOLUME. */
+export function getRestoredVolume(name: string): string | undefined {
+  return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
+}

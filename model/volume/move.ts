@@ -86,6 +86,8 @@ export type MoveCommand =
       readonly slot?: number;
       readonly nodeId: NodeId;
       readonly drainAttempt?: number;
+      /** Only checks the move, and returns its effects in place of warnings. */
+      readonly isDryRun?: true;
     }
   | { readonly kind: "cancelMove"; readonly id: ServiceId }
   | { readonly kind: "advanceMove"; readonly id: ServiceId; readonly moveId: string; readonly step: MoveStep }

@@ -9,6 +9,7 @@ import type { Service } from "../../../model/api/responses.ts";
 import type { ServiceMove } from "../../../model/api/volume-responses.ts";
 import { type Context, command, createUsageError } from "../../command.ts";
 import { boolFlag, stringFlag } from "../../flag.ts";
+import { dryRunFlag, fetchEffects, printDryRun } from "../../volume/preview.ts";
 
 const usage = "service move [OPTIONS] SERVICE";
 
@@ -27,17 +28,20 @@ export const move = command({
   flags: {
     cancel: boolFlag("Cancel the move in progress"),
     detach: boolFlag("Exit immediately instead of waiting for the move to complete", "d"),
+    "dry-run": dryRunFlag,
     quiet: boolFlag("Suppress progress output", "q"),
     slot: stringFlag("The replica to move, if the service has several replicas"),
     to: stringFlag("Hostname or ID of the target node"),
   },
   arguments: { min: 1, max: 1 },
-  run: async (context, { cancel, detach, quiet, slot, to }, [name = ""]) => {
+  run: async (context, { cancel, detach, "dry-run": isDryRun, quiet, slot, to }, [name = ""]) => {
     if (cancel === true && to !== undefined) throw createUsageError("skein: --cancel conflicts with --to", usage, 1);
     if (slot !== undefined && to === undefined) throw createUsageError("skein: --slot requires --to", usage, 1);
+    if (isDryRun === true && to === undefined) throw createUsageError("skein: --dry-run requires --to", usage, 1);
     const { api, terminal } = context;
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
     const path = `/skein/v1/services/${service.ID}/move`;
+    if (isDryRun === true) return printDryRun(context, await fetchEffects(context, path, { node: to, slot }));
     if (cancel === true) await api.delete(path);
     if (to !== undefined) await api.post(path, { query: { node: to, slot } });
     if (cancel === true || (detach === true && to !== undefined)) {

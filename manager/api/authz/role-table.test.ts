@@ -51,7 +51,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel
     POST /skein/v1/images  DELETE /skein/v1/images  POST /skein/v1/images/missing  POST /skein/v1/images/layers
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
-    POST /skein/v1/services/{}/move      DELETE /skein/v1/services/{}/move
+    POST /skein/v1/services/{}/move/preview  POST /skein/v1/services/{}/move      DELETE /skein/v1/services/{}/move
     POST /skein/v1/services/{}/failover
     POST /skein/v1/services/{}/promote   POST /skein/v1/services/{}/port-forward
     POST /skein/v1/services/{}/run   POST /skein/v1/runs/{}/attach   DELETE /skein/v1/runs/{}
@@ -84,7 +84,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup
-    POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget
+    POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  POST /skein/v1/volumes/{}/preview  DELETE /skein/v1/volumes/{}
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };
 

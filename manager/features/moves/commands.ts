@@ -1,13 +1,14 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
+import { formatAge } from "../../../base/duration.ts";
 import { precondition, type SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { getHostname } from "../../../model/node/description.ts";
+import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getReservation, isSuperseded } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, isSuperseded } from "../../../model/volume/copy-state.ts";
 import {
   type ActiveMove,
   isMoveActive,
@@ -38,13 +39,16 @@ import {
   findSourceProblem,
   findTargetProblem,
   hasSlotStopped,
+  listOldCopiesToKeep,
   listReservedTogether,
+  type MovePlan,
   mayStopSlot,
 } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../volume/slot-data.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
-import { startMove } from "./api/routes.ts";
+import { respondWithEffects } from "./api/copy-routes.ts";
+import { previewMove, startMove } from "./api/routes.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
 
 declare module "../../../model/cluster/command.ts" {
@@ -55,7 +59,16 @@ declare module "../../../model/cluster/command.ts" {
 
 export const commands: CommandTable<MoveCommand> = {
   moveService: {
-    routes: [{ method: "POST", path: "/skein/v1/services/:id/move", role: "deploy", handle: startMove }],
+    routes: [
+      { method: "POST", path: "/skein/v1/services/:id/move", role: "deploy", handle: startMove },
+      {
+        method: "POST",
+        path: "/skein/v1/services/:id/move/preview",
+        role: "deploy",
+        handle: previewMove,
+        replay: respondWithEffects,
+      },
+    ],
     access: ({ id }, caller, rows) => requireMovableVolumes(caller, requireService(rows, id), rows),
     audit: { table: "service", action: "service move", getDetails: describeTargetNode },
     apply: moveService,
@@ -105,6 +118,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
     findSourceProblem(draft, service, plan) ??
     findTargetProblem(draft, service, plan);
   if (problem !== undefined) throw reject(problem);
+  if (command.isDryRun === true) return { warnings: listMoveEffects(draft, service, plan) };
   const { drainAttempt } = command;
   const id = context.mint();
   beginMove(draft, service, {
@@ -115,6 +129,22 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
     ...(drainAttempt && { drainAttempt }),
   });
   return { id: service.id, warnings: [] };
+}
+
+function listMoveEffects(draft: Draft, service: Service, plan: MovePlan): readonly string[] {
+  const [from, to] = [plan.from, plan.to].map((id) => getNodeName(draft, id));
+  const renamed = listOldCopiesToKeep(draft, plan);
+  const replaced = plan.volumes.flatMap((name) => {
+    const old = getOldCopy(draft.volume(volumeId(plan.to, name)));
+    const verb = renamed.includes(name) || old?.keptFor !== undefined ? "rename" : "overwrite";
+    return old === undefined ? [] : [`${verb} the old copy of volume ${name} on ${to}`];
+  });
+  return [
+    `copy volume ${plan.volumes.join(", ")} from ${from} to ${to}, if ${to} has enough disk space and can pull the image`,
+    ...replaced,
+    `stop ${service.spec.Name}.${plan.slot} to copy the last changes, and switch it to ${to}`,
+    `keep the old copy on ${from} for ${formatAge(getOldCopyRetentionMs(service.spec))}`,
+  ];
 }
 
 function beginMove(draft: Draft, service: Service, move: ActiveMove): void {

@@ -2,11 +2,12 @@ import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
 import { getWriterWarnings } from "../../volume/writers.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
+import { copyCommands } from "./copy-commands.ts";
 import { createMoveController } from "./io/move-controller.ts";
 import { authorizeMoveData } from "./move-channel.ts";
 
 export const managerFeature: ManagerFeature = {
-  commands,
+  commands: { ...commands, ...copyCommands },
   checkService: (draft, spec, { service }) => getWriterWarnings(draft, spec, service),
   createControllers: (port) => [createMoveController(port)],
   channels: { [moveDataChannel]: authorizeMoveData },

@@ -16,7 +16,7 @@ export function findKeptCopyProblems(view: View, service: Service): readonly Pro
     // Until its node has checked a reserved copy, only a recorded loss of the source is a reason to warn.
     if (completeAt === undefined && copy.kept.every((volume) => getReservation(volume)?.lostHost === undefined))
       continue;
-    const remove = `"docker volume rm ${copy.kept.map((volume) => volume.name).join(" ")}" on ${hostname}`;
+    const remove = `"skein volume rm ${copy.kept.map((volume) => volume.name).join(" ")} --node ${hostname}"`;
     const cleanup = `If you have not switched, and ${name} is running with all of its data, remove the unused copy with ${remove}`;
     problems.set(id, {
       id: `move-copy/${service.id}/${id}`,

@@ -301,7 +301,7 @@ test("warns about the last writes when it suggests removing the old copy of a fa
   cluster.setStatus("w1", "ready");
   cluster.update("label=skein.standby");
   cluster.plan();
-  const warning = /docker volume rm data.*only record of the last writes/;
+  const warning = /skein volume rm data.*only record of the last writes/;
   expect(() => cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("w1") })).toThrow(warning);
   expect(describeSupersededCopy(assertPresent(cluster.state.volume("w1/data"), "the old copy"))).toMatch(warning);
 });

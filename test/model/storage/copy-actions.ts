@@ -42,7 +42,10 @@ export class CopyActions {
     else if (action === "mount") for (const each of this.#disks.values()) each.unmounted.clear();
     else if (action === "refill") this.#refill();
     else if (action === "use") this.#use(nodeId);
-    else if (action === "forget") {
+    else if (action === "rm") {
+      if (disk?.containers.size === 0 && this.#submit({ kind: "removeVolume", name, nodeId, force: false }))
+        this.#data.removeSpare(disk, name);
+    } else if (action === "forget") {
       if (this.#submit({ kind: "forgetVolume", name, nodeId })) this.#data.abandon(name);
     } else if (action === "unmount" && disk?.containers.size === 0) disk.unmounted.add(name);
   }

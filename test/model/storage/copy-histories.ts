@@ -17,6 +17,7 @@ function whileStopped(...lines: readonly string[]): readonly string[] {
 const episodes: readonly (readonly string[])[] = [
   [move],
   [move, ...settle, "wait 700000000"],
+  [move, ...settle, ...whileStopped("copy rm @data", "copy rm @spare")],
   [move, "work", cancel, cancel],
   [move, ...settle, ...whileStopped("copy use @spare")],
   [move, ...settle, "crash @data", "copy use @spare"],
@@ -43,7 +44,14 @@ export function generateCopyOperations(random: Random): readonly string[] {
   for (let count = 2 + random.below(3); count > 0; count -= 1) {
     for (const line of random.pick(episodes) ?? []) {
       lines.push(line);
-      const interference = ["leader", "away -90000", "kill @other", "copy use @spare", `busy ${random.below(1_000)}`];
+      const interference = [
+        "leader",
+        "away -90000",
+        "kill @other",
+        "copy use @spare",
+        "copy rm @spare",
+        `busy ${random.below(1_000)}`,
+      ];
       if (random.chance(0.1)) lines.push(random.pick(interference) ?? "");
     }
     lines.push(...settle, ...(random.chance(0.7) ? ["heal", "work"] : []));

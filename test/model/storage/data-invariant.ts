@@ -81,6 +81,13 @@ export class DataInvariant {
     if (this.#movedTo.get(name) === disk) this.#deletedAfterMove.add(name);
   }
 
+  /** Unlike `delete`, this does not excuse the loss of the latest data, unless a user has abandoned that data. */
+  removeSpare(disk: SimulatedNode, name: string): void {
+    if (this.#abandoned.has(name)) this.delete(disk, name);
+    this.#protected.delete(disk.volumes.get(name) ?? 0);
+    disk.volumes.delete(name);
+  }
+
   /** Whether a user has deleted the copy that tasks would mount. An old copy may still have the same data. */
   isCurrentCopyDeleted(name: string): boolean {
     return this.isDeleted(name) || this.#deletedAfterMove.has(name);

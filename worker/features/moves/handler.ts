@@ -2,6 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
+import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import {
   type DataRequest,
@@ -15,6 +16,7 @@ import type { FeatureHost } from "../../io/feature.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../io/session/channels.ts";
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
 import { createMoveQueries } from "./queries.ts";
+import { removeVolume } from "./remove-volume.ts";
 import { MoveSource } from "./source.ts";
 import { MoveTarget } from "./target.ts";
 
@@ -59,6 +61,11 @@ export class VolumeMoveHandler {
     this.#options = options;
     this.topics = {
       ...createMoveQueries(options.engine),
+      ...volumeRemovalQuery.handle(async (request) =>
+        options.isRestoringVolume?.(request.name)
+          ? ["a restore is writing to it"]
+          : await removeVolume(options.engine, request),
+      ),
       ...moveProgressQuery.handle(async (moveId) => this.#sources.get(moveId)?.source.progress ?? initialMoveProgress),
     };
     this.#target = new MoveTarget(options.engine, options.pullImage, options.seedVolume);

@@ -79,13 +79,22 @@ export function parseForgetVolume({ params, query }: Call, manager: ReadBackend)
   const lostCopies = found.filter(
     (copy) => mayHoldLocalData(copy) && getAvailability(manager.view(), copy) !== "available",
   );
-  const [copy, other] = lostCopies.length > 0 ? lostCopies : found;
+  return requireSingleCopy(lostCopies.length > 0 ? lostCopies : found, name, node);
+}
+
+function requireSingleCopy([copy, other]: readonly Volume[], name: string, node: string): CopyReference {
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
   if (other !== undefined) {
     const reason = `several nodes named ${node} have volume ${name}: use a node id from "skein volume inspect ${name}"`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   return { name, nodeId: copy.nodeId };
+}
+
+/** Unlike `parseForgetVolume`, prefers the node that has the hostname now. */
+export function parseExistingCopy({ params, query }: Call, manager: ReadBackend): CopyReference {
+  const [name, node] = [params["id"] ?? "", requireNode(query)];
+  return requireSingleCopy(filterCopiesOnCurrentNode(manager.view(), requireCopies(manager, name), node), name, node);
 }
 
 function requireNode(query: URLSearchParams): string {

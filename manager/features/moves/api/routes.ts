@@ -1,20 +1,50 @@
-import { SkeinError } from "../../../../base/error.ts";
+import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
-import { type ActiveMove, isMoveActive, isMoveStarting } from "../../../../model/volume/move.ts";
+import { type ActiveMove, isMoveActive, isMoveStarting, type MoveCommand } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
-import type { ManagerBackend } from "../../../api/backend.ts";
+import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findNode, findService } from "../../../api/rows.ts";
-import { listVolumeSlots, locateSlotData } from "../../../volume/slot-data.ts";
+import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../../volume/slot-data.ts";
+import { findNodeProblem, type QueryNode } from "../io/node-checks.ts";
+import { respondWithEffects } from "./copy-routes.ts";
 
 export function serviceMoveRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/move", role: "view", handle: getMove }];
 }
 
-export async function startMove(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+export async function startMove(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { warnings } = await manager.submit(parseMove(manager, call), call.signal);
+  return json(200, convertWarnings(warnings));
+}
+
+export async function previewMove(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const command = parseMove(manager, call);
+  // The command checks the caller's access, so it must come before any query of a node.
+  const result = await manager.submit({ ...command, isDryRun: true }, call.signal);
+  // The tasks of other stacks also take up capacity on the target.
+  const view = manager.getComponent(getClusterView)();
+  const service = findService(view, command.id);
+  const slot = command.slot ?? listVolumeSlots(view, service)[0] ?? 1;
+  const from = locateSlotData(view, service, slot);
+  const queryNode: QueryNode = async (node, query, request) => {
+    const client = manager.queryClientOf(node);
+    return query.isUnsupportedBy(client) ? undefined : await query.send(client, request, call.signal);
+  };
+  const plan = from && { slot, from, to: command.nodeId, volumes: getSlotVolumes(view, service, slot, from) };
+  const problem = plan ? await findNodeProblem(view, service, plan, queryNode) : "its data has just become unavailable";
+  if (problem !== undefined) throw precondition(`failed to move service ${service.spec.Name}: ${problem}`);
+  return respondWithEffects(result);
+}
+
+function getClusterView(port: ComponentPort): ComponentPort["view"] {
+  return () => port.view();
+}
+
+function parseMove(manager: ManagerBackend, { params, query }: Call): MoveCommand & { readonly kind: "moveService" } {
   const view = manager.view();
   const service = findService(view, params["id"] ?? "");
   const [node, slotText] = [query.get("node") ?? "", query.get("slot") ?? ""];
@@ -29,11 +59,7 @@ export async function startMove(manager: ManagerBackend, { params, query, signal
     const reason = `node ${getNodeName(manager.view(), id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
     throw new SkeinError("PRECONDITION", { reason });
   }
-  const { warnings } = await manager.submit(
-    { kind: "moveService", id: service.id, nodeId, ...(slot && { slot }) },
-    signal,
-  );
-  return json(200, convertWarnings(warnings));
+  return { kind: "moveService", id: service.id, nodeId, ...(slot && { slot }) };
 }
 
 async function getMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {

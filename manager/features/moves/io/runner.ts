@@ -1,18 +1,16 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { nanosPerMs } from "../../../../base/clock.ts";
-import { omit } from "../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import { times } from "../../../../base/limit.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
-import { getHostname } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { parseFingerprints, parseSourceReport, parseStrings } from "../../../../model/parse/move-message.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
-import { fingerprintsQuery, moveProgressQuery, outsideDataQuery } from "../../../../model/parse/node-queries.ts";
-import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
-import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
+import { getServingService } from "../../../../model/release/hold.ts";
+import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
@@ -25,13 +23,9 @@ import {
   runQuery,
   withDeadline,
 } from "../../../io/controller/node-operations.ts";
-import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
-import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
-import { createPlacementCheck } from "../../../plan/explain.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
-import { describeSharingProblem, listSharingSlots } from "../../../volume/sharing-services.ts";
-import { getSlotVolumes } from "../../../volume/slot-data.ts";
+import { findNodeProblem, listConfigs } from "./node-checks.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 
 /**
@@ -136,27 +130,11 @@ export class MoveRunner {
     }
   }
 
-  /** Throws if a task that uses the volumes could not start on the target, or would lose data there. */
   async #checkNodes(): Promise<void> {
-    this.#requireEligibleTarget();
-    const problem = await this.#findHostProblem(this.#service, this.#move.slot);
-    if (problem !== undefined) throw new Error(problem);
-    for (const { service, slot } of listSharingSlots(this.#port.view(), this.#service, this.#move)) {
-      const cause = await this.#findHostProblem(service, slot);
-      if (cause !== undefined) throw new Error(describeSharingProblem(this.#service, service, cause));
-    }
-  }
-
-  async #findHostProblem(service: Service, slot: number): Promise<string | undefined> {
-    const { from, to, volumes } = this.#move;
-    const view = this.#port.view();
-    const names = getSlotVolumes(view, service, slot, from).filter((name) => volumes.includes(name));
-    const obstacle = await findHostObstacle(view, service, { slot, to }, (query, request) =>
-      this.#query(to, query, request),
+    const problem = await findNodeProblem(this.#port.view(), this.#service, this.#move, (node, query, request) =>
+      this.#query(node, query, request),
     );
-    if (obstacle !== undefined) return `${obstacle} first`;
-    const report = await this.#query(from, outsideDataQuery, { serviceId: service.id, names });
-    return findOutsideDataProblem(service, report ?? { hasContainer: false, data: [] }, getNodeName(this.#port, from));
+    if (problem !== undefined) throw new Error(problem);
   }
 
   async #prepare(): Promise<SourceReport> {
@@ -164,7 +142,7 @@ export class MoveRunner {
     const startedAt = this.#port.clock.monotonic();
     const source = parseSourceReport(await this.#run(from, { kind: "inspect" }));
     this.#listingMs = this.#port.clock.monotonic() - startedAt;
-    const configs = this.#listConfigs();
+    const configs = listConfigs(this.#service);
     const standbys = listCompleteStandbys(this.#port.view(), this.#serviceId, this.#move.slot);
     if (returnOf === undefined) this.#rejectEmptiedVolumes(source, standbys);
     const standbyId = standbys.find((standby) => standby.to === to)?.id;
@@ -281,13 +259,6 @@ export class MoveRunner {
     return { serviceId: this.#serviceId, names: this.#move.volumes };
   }
 
-  /** Returns the service as its replicas run it, followed by the service as it will be once a held update continues. */
-  #listConfigs(): readonly ConfiguredService[] {
-    const service = this.#service;
-    const pending = isHeld(service) ? [getRequestedService(omit(service, ["updateStatus"]))] : [];
-    return [getServingService(service), ...pending];
-  }
-
   get #service(): Service {
     return assertPresent(this.#port.view().service(this.#serviceId), "the service that is being moved");
   }
@@ -305,15 +276,6 @@ export class MoveRunner {
     }
     this.#nextCommit.resolve();
     this.#nextCommit = Promise.withResolvers();
-  }
-
-  /** Throws unless the scheduler would place the task on the target now. */
-  #requireEligibleTarget(): void {
-    const node = assertPresent(this.#port.view().node(this.#move.to), "the target node of a volume move");
-    const reasons = [
-      ...new Set(this.#listConfigs().flatMap((service) => createPlacementCheck(this.#port.view(), service)(node))),
-    ];
-    if (reasons.length > 0) throw new Error(`the task cannot run on ${getHostname(node)}: ${reasons.join("; ")}`);
   }
 
   async #waitUntil(condition: () => boolean, timeout: { readonly ms: number; readonly error: string }): Promise<void> {

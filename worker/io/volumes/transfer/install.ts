@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import { type ExistingVolumes, getKeptVolumeName, movedByLabel } from "../../../../model/volume/move-protocol.ts";
-import type { Engine, VolumeUser } from "../../../engine/engine.ts";
+import type { Engine, EngineVolume, VolumeUser } from "../../../engine/engine.ts";
 import { isMounted } from "../../../engine/volumes/mount-point.ts";
 import { label } from "../../../naming.ts";
 import { listVolumeFiles } from "../file-list.ts";
@@ -32,7 +32,7 @@ export async function requireReplaceable(
   if (replaceable.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
     return volume;
   throw precondition(
-    `volume ${name} already exists: if its data is not needed, remove its exited containers and run "docker volume rm ${name}" on that node`,
+    `volume ${name} already exists: if its data is not needed, run "skein volume rm ${name} --node NODE"`,
   );
 }
 
@@ -72,7 +72,7 @@ export async function listKeptVolumes(
 export async function removeWithContainers(
   engine: Engine,
   name: string,
-  { users, directory }: LocalVolume,
+  { users, directory }: EngineVolume,
 ): Promise<void> {
   if (await isMounted(directory)) throw precondition(`failed to remove volume ${name}: ${directory} is a mount point`);
   // These containers will not run again, and were kept only for their logs.

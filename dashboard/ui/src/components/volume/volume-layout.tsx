@@ -79,9 +79,9 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
           <p>
             This volume holds the data that <Link href={getVolumePath(restoredVolumeName)}>{restoredVolumeName}</Link>{" "}
             had before a restore, a failover or a failed move. It may be the only record of the last writes before that.
-            When you no longer need the data, run this command on {Hostname}:
+            When you no longer need the data, run this command:
           </p>
-          <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
+          <CommandLine text={`skein volume rm ${quoteShellArgument(Name)} --node ${quoteShellArgument(Hostname)}`} />
         </Card>
       )}
       {children}

@@ -2,8 +2,9 @@ import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
 import { formatCopyStatus, isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
+import { getRestoredVolume } from "../../../../../model/volume/move-protocol.ts";
 
-export { isCurrentCopy };
+export { getRestoredVolume, isCurrentCopy };
 
 /** Whether the copy holds the volume's current data but is unavailable, for example because its node is down. */
 export function isUnavailableCopy(copy: VolumeCopy): boolean {
@@ -52,11 +53,6 @@ export function matchesSource(source: string, name: string): boolean {
     position = index + literal.length;
   }
   return name.slice(position).endsWith(last);
-}
-
-/** A restore or a failed move keeps the replaced data in VOLUME.before-ID. For such a name, returns VOLUME. */
-export function getRestoredVolume(name: string): string | undefined {
-  return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
 }
 
 export function getCopyKey({ NodeID, Name }: VolumeCopy): string {

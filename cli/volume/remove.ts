@@ -1,0 +1,78 @@
+import { CliError } from "../../client/error.ts";
+import { waitFor } from "../../client/wait.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { type Context, command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
+import { removeEach } from "../for-each-name.ts";
+import {
+  type CopyQuery,
+  dryRunFlag,
+  fetchEffects,
+  formatEffects,
+  getVolumePath,
+  printDryRun,
+  requireNode,
+} from "./preview.ts";
+
+const usage = "volume rm [OPTIONS] VOLUME [VOLUME...]";
+const reportTimeoutMs = 60_000;
+
+export const remove = command({
+  usage,
+  summary: "Remove a node's unused copy of a volume",
+  about:
+    "Delete an old, abandoned or kept copy of a volume, together with the exited task containers that refer to it. This cannot be undone. A current copy is never removed: abandon it first with 'skein volume forget'.",
+  examples: [
+    ["skein volume rm shop_data --node w1", "Remove the old copy after a move from w1"],
+    ["skein volume rm shop_data --node w1 --dry-run", "Check whether the copy can be removed"],
+  ],
+  next: "skein volume ls",
+  flags: {
+    "dry-run": dryRunFlag,
+    force: boolFlag("Remove the copy even if the current copy is unavailable", "f"),
+    node: stringFlag("Node that has the copy to remove (required)"),
+    yes: yesFlag,
+  },
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const query = { node: requireNode(values.node, usage), force: values.force === true ? "true" : undefined };
+    const removals = new Map<string, Removal>();
+    for (const name of names) removals.set(name, await prepareRemoval(context, name, query));
+    const effects = [...removals.values()].flatMap((removal) => removal.effects);
+    if (values["dry-run"] === true) return printDryRun(context, effects);
+    await confirmDataLoss(context, { yes: values.yes, summary: formatEffects(effects).join("\n") });
+    return await removeEach(context, [...removals.keys()], async (name) => void (await removals.get(name)?.run()));
+  },
+});
+
+interface Removal {
+  readonly effects: readonly string[];
+  readonly run: () => Promise<unknown>;
+}
+
+async function prepareRemoval(
+  context: Context,
+  name: string,
+  query: CopyQuery & { readonly node: string },
+): Promise<Removal> {
+  const path = getVolumePath(name);
+  return {
+    effects: await fetchEffects(context, path, { ...query, action: "remove" }),
+    run: () => context.api.delete(path, query).then(() => waitUntilRemoved(context, name, query.node)),
+  };
+}
+
+/** Until the node has reported the removal, the copy still blocks a move to that node. */
+function waitUntilRemoved(context: Context, name: string, node: string): Promise<void> {
+  const poll = async () => {
+    const copies = await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+    return copies.some(({ Name }) => Name === name) ? {} : { done: { result: undefined } };
+  };
+  const onExpiry = (): never => {
+    throw new CliError(
+      `node ${node} has not confirmed the removal of volume ${name}: check "skein volume ls", and retry`,
+    );
+  };
+  return waitFor(context, poll, { timeout: { ms: reportTimeoutMs, onExpiry } });
+}

@@ -1,0 +1,98 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { CoreCommand } from "../../../model/cluster/command.ts";
+import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
+import {
+  getRetirementTime,
+  getSuccessorHost,
+  isOutOfUse,
+  isPermanentOldCopy,
+  mayHoldLocalData,
+} from "../../../model/volume/copy-state.ts";
+import { describeTargetNode } from "../../control/audit/describe.ts";
+import { requireRow } from "../../control/check.ts";
+import type { CommandTable } from "../../control/commands/definition.ts";
+import type { Context } from "../../control/context.ts";
+import { forgetVolume, useVolume } from "../../control/volume.ts";
+import { createDraft, type Draft } from "../../store/draft.ts";
+import { listCopies } from "../../volume/compat/unreported-copies.ts";
+import { requireRemovableCopy } from "../../volume/removal.ts";
+import { handlePreview, handleRemoval, respondWithEffects } from "./api/copy-routes.ts";
+
+/* Removes the copies that moves and recoveries leave behind, and previews a user's decision about a copy. */
+
+export interface RemoveVolume {
+  readonly kind: "removeVolume";
+  readonly name: string;
+  readonly nodeId: NodeId;
+  readonly force: boolean;
+}
+
+export type CopyChange = RemoveVolume | Extract<CoreCommand, { readonly kind: "useVolume" | "forgetVolume" }>;
+
+type CopyCommand = RemoveVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
+
+declare module "../../../model/cluster/command.ts" {
+  interface CommandTypes {
+    readonly copies: CopyCommand;
+  }
+}
+
+export const copyCommands: CommandTable<CopyCommand> = {
+  removeVolume: {
+    routes: [{ method: "DELETE", path: "/skein/v1/volumes/:id", role: "admin", handle: handleRemoval }],
+    access: "admin",
+    // The node deletes the volume, and its next report drops the record.
+    audit: { table: "volume", action: "volume rm", getDetails: describeTargetNode, isReadOnly: true },
+    apply: (draft, command) => ({ id: requireRemovableCopy(draft, command).id, warnings: [] }),
+  },
+  previewCopyChange: {
+    // A preview has its own path, because an older leader would ignore a parameter and make the change.
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/volumes/:id/preview",
+        role: "admin",
+        handle: handlePreview,
+        replay: respondWithEffects,
+      },
+    ],
+    access: "admin",
+    audit: "none",
+    apply: (draft, { change }, context) => ({ warnings: listEffects(draft, change, context) }),
+  },
+};
+
+function listEffects(draft: Draft, change: CopyChange, context: Context): readonly string[] {
+  if (change.kind === "removeVolume") {
+    const copy = requireRemovableCopy(draft, change);
+    const hasOwnWrites =
+      isPermanentOldCopy(copy) &&
+      `, which may have the only record of the last writes before the switch to ${getSuccessorHost(copy)}`;
+    return [`delete the files of ${describeCopy(copy)}${hasOwnWrites || ""}`];
+  }
+  const trial = createDraft(draft);
+  const { id } = change.kind === "useVolume" ? useVolume(trial, change, context) : forgetVolume(trial, change, context);
+  const abandoned = listCopies(draft, context.now)
+    .filter(
+      (copy) =>
+        trial.touched("volume", copy.id) && (copy.id === id ? change.kind === "forgetVolume" : !isOutOfUse(copy)),
+    )
+    .map((copy) => `abandon ${describeCopy(copy)}, without deleting its files`);
+  if (change.kind === "forgetVolume") {
+    const hasData = (view: Draft): boolean => [...view.volumesNamed(change.name)].some(mayHoldLocalData);
+    return hasData(draft) && !hasData(trial)
+      ? [...abandoned, `let the next task start with an empty volume ${change.name}`]
+      : abandoned;
+  }
+  const chosen = requireRow(trial, "volume", volumeId(change.nodeId, change.name));
+  return [
+    `switch to ${describeCopy(chosen.content === "empty" ? chosen : (draft.volume(chosen.id) ?? chosen))}`,
+    ...abandoned,
+  ];
+}
+
+function describeCopy(copy: Volume): string {
+  const retiredAt = getRetirementTime(copy);
+  const age = retiredAt === undefined ? "" : ` (unused since ${new Date(retiredAt).toISOString()})`;
+  return `volume ${copy.name} on ${copy.hostname}${copy.content === "empty" ? " (empty)" : age}`;
+}

@@ -1,0 +1,57 @@
+import { precondition, SkeinError } from "../../base/error.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
+import {
+  getCopyState,
+  getReservation,
+  isChosenCopy,
+  isOutOfUse,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
+import { isMoveInProgress } from "../../model/volume/move.ts";
+import { getRestoredVolume } from "../../model/volume/move-protocol.ts";
+import { createUserLookup, findMountingTasks, getAvailability, isDetached } from "./copies.ts";
+
+/** Throws unless `skein volume rm` may delete the copy. `force` accepts the loss of a last usable copy. */
+export function requireRemovableCopy(
+  view: View,
+  { name, nodeId, force }: Pick<Volume, "name" | "nodeId"> & { readonly force: boolean },
+): Volume {
+  const copy = view.volume(volumeId(nodeId, name));
+  if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
+  const problem = findRemovalProblem(view, copy, force);
+  if (problem !== undefined) throw createRemovalError(copy, problem);
+  return copy;
+}
+
+export function createRemovalError({ name, hostname }: Volume, cause: string): SkeinError {
+  return precondition(`failed to remove volume ${name} on ${hostname}: ${cause}`);
+}
+
+function findRemovalProblem(view: View, copy: Volume, force: boolean): string | undefined {
+  const { name, hostname, nodeId } = copy;
+  const forget = `"skein volume forget ${name} --node ${hostname}"`;
+  if (getReservation(copy) !== undefined) return "it is reserved for a move or a failover: retry when that has ended";
+  if (copy.content === "remote") return "a volume plugin or a file server stores its data";
+  if (isDetached(view, copy)) return `no node of the swarm has this copy: to drop its record, run ${forget}`;
+  const original = getRestoredVolume(name);
+  const isSpare = original !== undefined || (copy.content === "empty" && !isChosenCopy(copy));
+  if (!isOutOfUse(copy) && !(isSpare && createUserLookup(view)(copy).length === 0))
+    return `it is a current copy: if its data is no longer needed, first abandon it with ${forget}`;
+  if (getAvailability(view, copy) !== "available") return "the node is not ready: retry when it is back";
+  if (findMountingTasks(view, copy).length > 0) return "a task still uses it: retry when that task has stopped";
+  if (
+    [...view.services()].some(
+      ({ move }) => isMoveInProgress(move) && move.from === nodeId && move.volumes.includes(name),
+    )
+  )
+    return "a move in progress may return to it: retry when the move has ended";
+  if (force || copy.content === "empty") return undefined;
+  const isUsable = (other: Volume): boolean =>
+    getAvailability(view, other) === "available" && (getCopyState(other).kind === "current" || isChosenCopy(other));
+  const lost = [...view.volumesNamed(original ?? name)].find((other) => mayHoldLocalData(other) && !isUsable(other));
+  return (
+    lost &&
+    `it may be the last usable copy, because the current copy on ${lost.hostname} is unavailable: recover the data first, or add --force`
+  );
+}

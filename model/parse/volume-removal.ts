@@ -1,0 +1,13 @@
+import type { Instant } from "../../base/clock.ts";
+import type { VolumeIdentity } from "../cluster/volume.ts";
+import { NodeQuery } from "../node/query.ts";
+import { parseStrings } from "./move-message.ts";
+
+export interface RemovalRequest extends VolumeIdentity {
+  /** The time of the last decision about the copy. A later mark on the node shows that the request is obsolete. */
+  readonly decidedAt: Instant;
+  readonly isDryRun: boolean;
+}
+
+/** Deletes a volume together with its exited task containers. Returns the obstacles, if the node has kept the volume. */
+export const volumeRemovalQuery = new NodeQuery<RemovalRequest, readonly string[]>("volume-remove", parseStrings);

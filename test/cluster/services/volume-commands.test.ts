@@ -1,0 +1,105 @@
+import { existsSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { skein } from "../../../cli/test/session.ts";
+import { removeVolume } from "../../../worker/features/moves/remove-volume.ts";
+import { until } from "../harness/cluster.ts";
+import { VolumeCluster } from "../harness/volume-cluster.ts";
+
+/* The tests run in order, on one service. */
+
+const world = new VolumeCluster();
+const cli = (line: string) => skein(line.split(" "), { host: `unix://${world.node("m1").socket}` });
+const getStates = async () =>
+  Object.values(await world.copies("db_data"))
+    .map(({ Hostname, State }) => `${Hostname} ${State}`)
+    .sort();
+const failure = (text: string) => ({ exitCode: 1, stderr: expect.stringContaining(text) });
+
+async function addCopy(name: string): Promise<void> {
+  const { engine } = world.node("w2");
+  await engine.createVolume(name, {});
+  engine.volumeStore.set(name, "data");
+  await until("the report", async () => (await world.copies(name))["w2"]?.Content === "data");
+}
+
+beforeAll(async () => {
+  await world.setUp();
+  await world.createService("db");
+});
+afterAll(() => world.cluster.close());
+
+test("checks a move without starting it", async () => {
+  expect((await cli("service move db --to w2 --dry-run")).stdout).toContain("copy volume db_data from w1 to w2");
+  expect(await cli("service move db --to m1 --dry-run")).toMatchObject(failure("availability pause"));
+  expect(await cli("service move db --cancel --dry-run")).toMatchObject(failure("--dry-run requires --to"));
+  await world.createService(
+    "bound",
+    {},
+    {
+      container: {
+        Mounts: [{ Type: "bind", Source: `${world.cluster.directory}/absent`, Target: "/in", ReadOnly: true }],
+      },
+    },
+  );
+  expect(await cli("service move bound --to w2 --dry-run")).toMatchObject(failure("does not exist on w2"));
+  expect((await world.request("GET", "/skein/v1/services/db/move")).status).toBe(404);
+  expect(await getStates()).toEqual(["w1 current"]);
+});
+
+test("shows the effects of use and forget without changing a copy", async () => {
+  expect(await cli("volume forget db_data --node w1 --dry-run")).toMatchObject(failure("is in use"));
+  await cli("service stop db");
+  expect((await cli("volume forget db_data --node w1 --dry-run")).stdout).toMatch(
+    /abandon volume db_data on w1.*empty volume/s,
+  );
+  await addCopy("db_data");
+  expect((await cli("volume use db_data --node w2 --dry-run")).stdout).toMatch(
+    /switch to volume db_data on w2.*abandon volume db_data on w1/s,
+  );
+  expect(await getStates()).toEqual(["w1 current", "w2 current"]);
+  expect((await cli("audit")).stdout).not.toMatch(/volume (use|forget)|service move/);
+});
+
+test("removes nothing if one of the volumes is a current copy", async () => {
+  await addCopy("db_data.before-1");
+  expect(await cli("volume rm db_data.before-1 db_data --node w2 --force")).toMatchObject(
+    failure("it is a current copy"),
+  );
+  expect((await world.request("DELETE", "/skein/v1/volumes/db_data?node=w1&force=true")).status).toBe(400);
+  expect(await cli("volume rm db_data --node m1")).toMatchObject(failure("not found"));
+  expect(await cli("volume rm db_data.before-1 --node w2")).toMatchObject({ exitCode: 0 });
+});
+
+test("keeps a volume that was recreated or selected after the leader's check", async () => {
+  await addCopy("late");
+  const { engine } = world.node("w2");
+  const request = { name: "late", decidedAt: 1, isDryRun: false };
+  expect(await removeVolume(engine, { ...request, directoryId: "earlier" })).toHaveLength(1);
+  await engine.volumeStore.writeMark("late", { at: 2 });
+  expect(await removeVolume(engine, request)).toHaveLength(1);
+  expect(existsSync(world.path("w2", "late"))).toBe(true);
+});
+
+test("lists a refilled volume as unconfirmed, and protects the last usable copy", async () => {
+  await cli("volume forget db_data --node w2");
+  for (const [content, state] of [
+    [undefined, "deleted"],
+    ["data", "unconfirmed"],
+  ] as const) {
+    world.node("w1").engine.volumeStore.set("db_data", content);
+    await expect.poll(getStates).toEqual([`w1 ${state}`, "w2 abandoned"]);
+    expect(await cli("volume rm db_data --node w2")).toMatchObject(failure("last usable copy"));
+  }
+  expect((await cli("volume ls --no-size")).stdout).toMatch(/AGE\n.*db_data +w1 +unconfirmed +N\/A +db +\d+[sm]\n/s);
+  expect((await cli("volume rm db_data --node w2 --force --dry-run")).stdout).toContain("delete the files");
+  expect(existsSync(world.path("w2", "db_data"))).toBe(true);
+});
+
+test("removes an abandoned copy together with its exited containers", async () => {
+  await cli("volume use db_data --node w2");
+  expect((await world.node("w1").engine.volume("db_data")).users).not.toEqual([]);
+  expect(await cli("volume rm db_data --node w1")).toMatchObject({ exitCode: 0, stdout: "db_data\n" });
+  expect(existsSync(world.path("w1", "db_data"))).toBe(false);
+  expect(await getStates()).toEqual(["w2 chosen"]);
+  expect((await cli("audit")).stdout).toMatch(/volume rm db_data .*node w1/);
+});

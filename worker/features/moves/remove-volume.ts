@@ -1,0 +1,21 @@
+import type { RemovalRequest } from "../../../model/parse/volume-removal.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { isMounted } from "../../engine/volumes/mount-point.ts";
+import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/install.ts";
+
+/** Serves `skein volume rm`. The leader takes no lock, so the volume must still be the one that the leader has checked. */
+export async function removeVolume(engine: Engine, request: RemovalRequest): Promise<readonly string[]> {
+  const { name, directoryId, decidedAt } = request;
+  const volume = await engine.volume(name);
+  if (volume === undefined) return [];
+  const found = await engine.volumeStore.find(name);
+  if ((directoryId !== undefined && found?.directoryId !== directoryId) || (found?.mark?.at ?? 0) > decidedAt)
+    return ['the copy has just been replaced or selected: check "skein volume ls", and retry'];
+  if (volume.driver !== "local")
+    return [`the plugin ${volume.driver} stores its data, possibly for all nodes: use the plugin's tools`];
+  const users = volume.users.filter((user) => !isStoppedTask(user)).map((user) => user.name);
+  if (users.length > 0) return [`container ${users.join(", ")} uses it: remove that container first`];
+  if (await isMounted(volume.directory)) return [`${volume.directory} is a mount point: unmount it first`];
+  if (!request.isDryRun) await removeWithContainers(engine, name, volume);
+  return [];
+}
