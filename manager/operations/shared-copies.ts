@@ -54,11 +54,11 @@ export function redirectSharingReplicas(draft: Draft, replaced: Volume, to: Node
         if (!hasDataOn(draft, replica, replaced.nodeId)) setVolumeNode(draft, replica.service.id, replica.slot, to);
 }
 
-/** Corrects the node that an earlier switch has recorded, after a user has selected the copy on `to` instead. */
+/** Records the new node of the replicas that used a copy, after a user has selected the copy on `to` instead. */
 export function redirectSwitchedReplicas(draft: Draft, abandoned: Volume, to: NodeId): void {
   for (const { service, slot } of listReplicasOnCopy(draft, abandoned)) {
     const row = requireRow(draft, "service", service.id);
-    if (row.homes?.[slot] !== abandoned.nodeId || hasDataOn(draft, { service, slot }, abandoned.nodeId)) continue;
+    if (hasDataOn(draft, { service, slot }, abandoned.nodeId)) continue;
     for (const task of draft.tasksOfService(service.id))
       if (task.slot === slot && (task.movedTo ?? task.status.runningAt) !== undefined)
         draft.put("task", { ...task, movedTo: to });

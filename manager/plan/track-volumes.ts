@@ -5,7 +5,7 @@ import { isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluste
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { listActiveSpecs } from "../../model/release/hold.ts";
+import { isReplica, listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {
@@ -108,8 +108,21 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     if (copy === undefined || isSuperseded(copy)) continue;
+    if (isReplica(task)) redirectEarlierTasks(draft, task, copy);
     if (isChosenCopy(copy) || isOutOfUse(copy) || isDeletedCopy(copy))
       applyCopyEvent(draft, copy, { kind: "run", now });
+  }
+}
+
+/**
+ * A task on a down node outlives the slot's later tasks. If its copy was abandoned, it must point to the new copy, or the
+ * loss of the new copy would go unnoticed (see `isUsedByService`).
+ */
+function redirectEarlierTasks(draft: Draft, { serviceId, slot }: Task, copy: Volume): void {
+  const abandoned = [...draft.volumesNamed(copy.name)].filter((other) => other.id !== copy.id && isOutOfUse(other));
+  for (const task of abandoned.flatMap(({ nodeId }) => draft.tasksOfNode(nodeId))) {
+    const isEarlier = task.serviceId === serviceId && task.slot === slot && !isLive(task);
+    if (isEarlier && task.movedTo !== copy.nodeId) draft.put("task", { ...task, movedTo: copy.nodeId });
   }
 }
 

@@ -281,3 +281,13 @@ test.each([
   scenario.run("work");
   expect(listMoveWarnings(world)).toHaveLength(next.count);
 });
+
+test("waits for confirmation when a chosen copy is deleted and refilled before a task has used it", () => {
+  const scenario = startFirstTask();
+  const { world } = scenario;
+  for (const line of ["work", "holds m1 data", "stop db", "work", "use data m1"]) scenario.run(line);
+  const volumes = [{ name: "data", content: "data", mark: { at: world.state.volume("m1/data").decidedAt } }];
+  world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: "m1", volumes } });
+  for (const line of ["holds m1", "holds m1 data", "start db"]) scenario.run(line);
+  expect(scenario.run("tasks db")).toContain("has files again");
+});

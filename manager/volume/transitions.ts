@@ -76,8 +76,11 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
       return undefined;
     case "report":
       return withReport(copy, event);
-    case "delete":
-      return { ...omit(reinstate(copy), ["mark", "isUnmounted"]), isDeleted: true };
+    case "delete": {
+      // Until the node has stored the choice, a report without the volume may be from before the volume was installed.
+      const settled = copy.mark?.at === copy.decidedAt ? omit(copy, ["isChosen"]) : copy;
+      return { ...omit(reinstate(settled), ["mark", "isUnmounted"]), isDeleted: true };
+    }
     case "blank-disk":
       return { ...omit(copy, ["isUnmounted"]), isDeleted: true };
     case "mark":
@@ -86,7 +89,7 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
       return { ...copy, content: "mounted" };
     case "run": {
       const decision = isOutOfUse(copy) && { decidedAt: getDecisionTime([copy], event.now), replaces: [] };
-      return { ...omit(copy, ["isChosen", "isStale", "isDeleted", "replacedBy"]), ...decision };
+      return { ...omit(copy, ["isChosen", "isStale", "isDeleted", "isUnconfirmed", "replacedBy"]), ...decision };
     }
     case "rejoin":
       return mergeRecords(copy, event.previous);

@@ -1,0 +1,53 @@
+import { expect, test } from "vitest";
+import type { CopyState, OldCopy } from "../../../model/volume/copy-state.ts";
+import { soakSize } from "../../../raft/test/soak.ts";
+import { findViolation, runSeed } from "../run.ts";
+import { generateCopyOperations } from "./copy-histories.ts";
+
+/* Like ../model.test.ts, with histories that must reach every state of a volume copy. */
+
+const seed = process.env["SEED"];
+const sample = 40;
+const runs = Number(process.env["RUNS"] ?? soakSize({ sample, full: 2_000 }));
+const options = { hasStorage: true, generate: generateCopyOperations };
+
+/** A new state does not compile until it is listed here. */
+const states: Readonly<Record<Exclude<CopyState["kind"], "old"> | OldCopy["why"] | "lost-source" | "unmounted", true>> =
+  {
+    current: true,
+    chosen: true,
+    unconfirmed: true,
+    deleted: true,
+    abandoned: true,
+    outdated: true,
+    reserved: true,
+    moved: true,
+    "failed-start": true,
+    "failed-move": true,
+    replaced: true,
+    leftover: true,
+    "lost-source": true,
+    unmounted: true,
+  };
+
+test("upholds all invariants, and reaches every state of a copy", async () => {
+  if (seed !== undefined) return expect(await runSeed(Number(seed), options)).toBeUndefined();
+  const reached = new Set<string>();
+  for (let item = 0; item < sample; item += 1) expect(await runSeed(item, { ...options, reached })).toBeUndefined();
+  expect(Object.keys(states).filter((state) => !reached.has(state))).toEqual([]);
+});
+
+test.each(Array.from({ length: runs - sample }, (_, index) => sample + index))(
+  "upholds all invariants with seed %i",
+  async (item) => expect(await runSeed(item, options)).toBeUndefined(),
+);
+
+const stop = "admin stop shop_db; work";
+
+test.each([
+  ["a user has returned to it", `admin move shop_db 1 w1; work; ${stop}; copy use m1; delete m1; work`],
+  ["the task of an abandoned copy remains", `kill m1; copy forget m1; work; ${stop}; delete w1; work; copy refill`],
+])("waits for a deleted copy although %s", async (_, events) => {
+  const history = `admin create shop_db volume=shop_data:/data; work; join w1; work; ${events}; admin start shop_db`;
+  expect(await findViolation(history.split("; "), options)).toBeUndefined();
+});
