@@ -8,7 +8,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { isDesiredAlive, markAbandoned, type Task } from "../../model/task/task.ts";
+import { isAssigned, isDesiredAlive, isLive, markAbandoned, type Task } from "../../model/task/task.ts";
 import {
   getReservation,
   getSuccessorHost,
@@ -28,7 +28,7 @@ import {
 } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import { listCopies } from "../volume/compat/unreported-copies.ts";
-import { createUserLookup, findMountingTasks, followsVolumes, isDetached } from "../volume/copies.ts";
+import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { findRecoveryHint } from "../volume/recovery.ts";
@@ -53,7 +53,9 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const { name, allowEmpty } = command;
   const node = requireRow(draft, "node", command.nodeId);
   const hostname = getHostname(node);
-  const copies = requireCopies(draft, name, now);
+  const known = requireCopies(draft, name, now);
+  const isUnknown = ({ id, nodeId }: Volume): boolean => nodeId !== node.id && !known.some((copy) => copy.id === id);
+  const copies = [...known, ...listUpcomingCopies(draft, name, now).filter(isUnknown)];
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
@@ -88,6 +90,17 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   applyCopyEvent(draft, chosenCopy, { kind: "choose", isRunning, replaced, decidedAt });
   const keptWarnings = kept.map((copy) => `volume ${name} on ${copy.hostname} stays in use by another replica`);
   return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings, ...keptWarnings] };
+}
+
+/** Returns the empty copies that assigned tasks are about to create, for example right after `skein volume forget`. */
+function listUpcomingCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {
+  return [...draft.services()]
+    .filter(followsVolumes)
+    .flatMap(({ id }) => draft.tasksOfService(id))
+    .flatMap((task) => {
+      const node = task.nodeId && isAssigned(task) && isLive(task) ? draft.node(task.nodeId) : undefined;
+      return node === undefined ? [] : inferCopies(draft, task, { node, now }).filter((copy) => copy.name === name);
+    });
 }
 
 /**

@@ -263,7 +263,7 @@ test.each([
   expect(listMoveWarnings(world)).toEqual([]);
   for (const name of ["data", "wal"]) release(name, "modified");
   for (const line of ["revive w1", "holds w1 data wal", "create other volume=other:/data", "work"]) scenario.run(line);
-  const advice = /copy from \d{4}-.*stop db.*volume use data wal --node w2.*start db.*volume rm data wal" on w2/;
+  const advice = /copy from \d{4}-.*stop db.*volume use data wal --node w2.*start db.*volume rm data wal --node w2"/;
   expect(listMoveWarnings(world)).toHaveLength(1);
   for (const line of ["stop db", "work"]) scenario.run(line);
   expect(listMoveWarnings(world)).toMatchObject([{ about: { name: "db" }, cause: expect.stringMatching(advice) }]);

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { getWriterWarnings, rejectRenamedWriters, rejectSecondDatabaseServer } from "./writers.ts";
@@ -50,8 +50,13 @@ test.each([
   ["scale db 2", "an added replica of service db starts with an empty volume data"],
 ])("warns once about '%s'", (line, warning) => {
   const scenario = start(app);
-  expect(scenario.run(line)).toContain(warning);
-  expect(scenario.run(`update ${line.split(" ")[1]} image=app:2`)).not.toContain("volume data");
+  const turn = vi.spyOn(scenario.world, "turn");
+  const getWarnings = (command: string): readonly string[] => {
+    scenario.run(command);
+    return turn.mock.results.at(-1).value.results[0].warnings;
+  };
+  expect(getWarnings(line)).toEqual([expect.stringContaining(warning)]);
+  expect(getWarnings(`update ${line.split(" ")[1]} image=app:2`)).toEqual([]);
 });
 
 test("does not warn about readers, jobs or disposable data", () => {

@@ -2,7 +2,7 @@ import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
 import { getWriterWarnings } from "../../volume/writers.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
-import { copyCommands } from "./copy-commands.ts";
+import { copyCommands } from "./copies/commands.ts";
 import { createMoveController } from "./io/move-controller.ts";
 import { authorizeMoveData } from "./move-channel.ts";
 

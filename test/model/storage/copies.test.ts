@@ -45,9 +45,16 @@ test.each(Array.from({ length: runs - sample }, (_, index) => sample + index))(
 const stop = "admin stop shop_db; work";
 
 test.each([
-  ["a user has returned to it", `admin move shop_db 1 w1; work; ${stop}; copy use m1; delete m1; work`],
-  ["the task of an abandoned copy remains", `kill m1; copy forget m1; work; ${stop}; delete w1; work; copy refill`],
-])("waits for a deleted copy although %s", async (_, events) => {
+  [
+    "a copy is deleted after a user has returned to it",
+    `admin move shop_db 1 w1; work; ${stop}; copy use m1; delete m1; work`,
+  ],
+  [
+    "a copy is deleted while the task of an abandoned copy remains",
+    `kill m1; copy forget m1; work; ${stop}; delete w1; work; copy refill`,
+  ],
+  ["a user selects the copy right after abandoning it", "kill m1; copy forget m1; copy use m1"],
+])("starts no task on the wrong data when %s", async (_, events) => {
   const history = `admin create shop_db volume=shop_data:/data; work; join w1; work; ${events}; admin start shop_db`;
   expect(await findViolation(history.split("; "), options)).toBeUndefined();
 });

@@ -9,7 +9,7 @@ import { respondOk } from "../../../api/command-route.ts";
 import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
-import type { CopyChange, RemoveVolume } from "../copy-commands.ts";
+import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
 
 export async function handleRemoval(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const command = parseRemoval(manager, call);

@@ -1,22 +1,22 @@
-import type { NodeId } from "../../../base/id.ts";
-import type { CoreCommand } from "../../../model/cluster/command.ts";
-import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
+import type { NodeId } from "../../../../base/id.ts";
+import type { CoreCommand } from "../../../../model/cluster/command.ts";
+import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import {
   getRetirementTime,
   getSuccessorHost,
   isOutOfUse,
   isPermanentOldCopy,
   mayHoldLocalData,
-} from "../../../model/volume/copy-state.ts";
-import { describeTargetNode } from "../../control/audit/describe.ts";
-import { requireRow } from "../../control/check.ts";
-import type { CommandTable } from "../../control/commands/definition.ts";
-import type { Context } from "../../control/context.ts";
-import { forgetVolume, useVolume } from "../../control/volume.ts";
-import { createDraft, type Draft } from "../../store/draft.ts";
-import { listCopies } from "../../volume/compat/unreported-copies.ts";
-import { requireRemovableCopy } from "../../volume/removal.ts";
-import { handlePreview, handleRemoval, respondWithEffects } from "./api/copy-routes.ts";
+} from "../../../../model/volume/copy-state.ts";
+import { describeTargetNode } from "../../../control/audit/describe.ts";
+import { requireRow } from "../../../control/check.ts";
+import type { CommandTable } from "../../../control/commands/definition.ts";
+import type { Context } from "../../../control/context.ts";
+import { forgetVolume, useVolume } from "../../../control/volume.ts";
+import { createDraft, type Draft } from "../../../store/draft.ts";
+import { listCopies } from "../../../volume/compat/unreported-copies.ts";
+import { requireRemovableCopy } from "../../../volume/removal.ts";
+import { handlePreview, handleRemoval, respondWithEffects } from "../api/copy-routes.ts";
 
 /* Removes the copies that moves and recoveries leave behind, and previews a user's decision about a copy. */
 
@@ -31,7 +31,7 @@ export type CopyChange = RemoveVolume | Extract<CoreCommand, { readonly kind: "u
 
 type CopyCommand = RemoveVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
 
-declare module "../../../model/cluster/command.ts" {
+declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {
     readonly copies: CopyCommand;
   }
