@@ -156,11 +156,15 @@ export class MoveRunner {
     return source;
   }
 
-  /** The standby copy is deleted after a move, so it must not be the only place that still has a volume's files. */
+  /**
+   * The standby copy is deleted after a move, so it must not be the only place that still has the replica's files. An
+   * empty spool or socket volume next to a volume with files is normal.
+   */
   #rejectEmptiedVolumes(source: SourceReport, standbys: readonly Standby[]): void {
     const { from, volumes } = this.#move;
+    if (!source.volumes.every(({ isEmpty }) => isEmpty)) return;
     const filled = standbys.find((standby) => standby.from === from)?.filledVolumes ?? [];
-    const name = volumes.find((volume, index) => source.volumes[index]?.isEmpty === true && filled.includes(volume));
+    const name = volumes.find((volume) => filled.includes(volume));
     if (name === undefined) return;
     throw new Error(
       `volume ${name} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, stop the service, remove its containers and the empty volume on that node, and fail over; to discard them, create a file in the volume`,
