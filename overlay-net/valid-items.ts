@@ -104,7 +104,10 @@ function withoutInvalidParts(item: AssignmentItem, isValid: PartValidator): Assi
   switch (item.kind) {
     case "peer": {
       const fenced = item.fenced?.filter(({ address }) => isValid("a fenced task of ", () => token.address(address)));
-      return fenced === undefined ? item : { ...item, fenced };
+      const replaced = item.replaced?.filter(({ address }) =>
+        isValid("a replaced task of ", () => token.address(address)),
+      );
+      return fenced || replaced ? { ...item, ...(fenced && { fenced }), ...(replaced && { replaced }) } : item;
     }
     case "network": {
       const { [mtuOption]: mtu = "0", ...options } = item.options;

@@ -22,6 +22,7 @@ import type { FaultGuard } from "./fault-guard.ts";
 import type { FeatureAssignments, RowChange } from "./feature-assignments.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
+import { cannotStopTasks, canTakeOver, isStranded } from "./replaced-addresses.ts";
 import { getIngressPorts, getPublishOptions, hasNetwork } from "./shared-items.ts";
 import { findStackNameReaders } from "./stack-names.ts";
 
@@ -51,6 +52,7 @@ export class AssignmentChanges {
   readonly rows: readonly RowChange[];
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
+  readonly #servicesWithTakeover = new Set<ServiceId>();
 
   constructor(
     view: IndexedView,
@@ -93,6 +95,7 @@ export class AssignmentChanges {
         return;
       case "task":
         this.#collectTaskChange(pair.row, pair.before);
+        this.#collectReplacement(pair.row, pair.before);
         return;
       case "network":
         this.networks.add(asId(pair.id));
@@ -171,6 +174,18 @@ export class AssignmentChanges {
     );
   }
 
+  /** Marks the nodes whose list of replaced addresses may have changed. */
+  #collectReplacement(row: Task | undefined, before: Task | undefined): void {
+    const task = row ?? before;
+    if (task?.nodeId === undefined) return;
+    if ((isStranded(row) || isStranded(before)) && cannotStopTasks(this.#view.node(task.nodeId)))
+      this.peers.add(task.nodeId);
+    if (canTakeOver(row) === canTakeOver(before) || this.#servicesWithTakeover.has(task.serviceId)) return;
+    this.#servicesWithTakeover.add(task.serviceId);
+    for (const other of this.#view.tasksOfService(task.serviceId))
+      if (other.away !== undefined && other.nodeId !== undefined) this.peers.add(other.nodeId);
+  }
+
   #markEndpoints(task: Task): void {
     for (const { networkId } of task.attachments) {
       const tasks = this.endpoints.get(networkId);
@@ -198,10 +213,10 @@ function getNodeFingerprint(node: Node | undefined): string {
 
 /**
  * A fingerprint of the remaining node fields that are sent to peers: path MTU, manager status, NAT source addresses
- * and whether the node is down.
+ * and whether the node is down or hung.
  */
 function getUnderlayFingerprint(node: Node): string {
-  return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()} ${isDownOrLocked(node)}`;
+  return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()} ${isDownOrLocked(node)} ${cannotStopTasks(node)}`;
 }
 
 function getServiceFingerprint(service: Service | undefined): string {

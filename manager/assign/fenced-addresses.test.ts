@@ -36,6 +36,27 @@ test("marks a peer as down until it returns", () => {
   expect(getPeer()?.isDown).toBe(true);
 });
 
+test("lists a task on a down node as replaced only while its replacement runs", () => {
+  run("revive w1", "create web network=app constraint=node.id==w1", "create agent global network=app", "work");
+  const web = script.world.state.tasksOfNode(asId("w1")).find(({ serviceName }) => serviceName === "web");
+  run("update web anywhere", "kill w1");
+  expect(getPeer()?.replaced).toBeUndefined();
+  run("work m1 w2");
+  expect(getPeer()?.replaced).toMatchObject([{ address: web?.gatewayAddress }, { networkId: expect.any(String) }]);
+  run("report web.1b=failed");
+  expect(getPeer()?.replaced).toBeUndefined();
+});
+
+test("lists a task as replaced while a hung runtime cannot stop it", () => {
+  run("revive w1", "create web network=app constraint=node.id==w1", "work", "update web anywhere");
+  run("describe w1 hang=stuck", "wait 10000");
+  expect(getPeer()?.replaced).toBeUndefined();
+  run("work m1 w2");
+  expect(getPeer()?.replaced).toHaveLength(2);
+  run("describe w1 hang=");
+  expect(getPeer()?.replaced).toBeUndefined();
+});
+
 test.each(["report db.1a=shutdown", "noderm w1 force"])("fences and reserves the addresses until `%s`", (event) => {
   const { networkId, address } = assertPresent(task.attachments[0], "the attachment");
   const fenced = [{ address: task.gatewayAddress }, { networkId, address: stripPrefixLength(address) }];

@@ -20,9 +20,13 @@ export function listFencedAddresses(view: IndexedView, nodeId: NodeId): readonly
   return tasks
     .filter(({ isAbandoned }) => isAbandoned === true)
     .sort(compareByAge)
-    .flatMap(({ gatewayAddress = "", attachments }): readonly TaskAddress[] => [
-      { address: gatewayAddress },
-      ...attachments.map(({ networkId, address }) => ({ networkId, address: stripPrefixLength(address) })),
-    ])
-    .filter((fenced) => fenced.address !== "" && !isReused(fenced));
+    .flatMap(listTaskAddresses)
+    .filter((fenced) => !isReused(fenced));
+}
+
+export function listTaskAddresses({ gatewayAddress = "", attachments }: Task): readonly TaskAddress[] {
+  return [
+    { address: gatewayAddress },
+    ...attachments.map(({ networkId, address }) => ({ networkId, address: stripPrefixLength(address) })),
+  ].filter(({ address }) => address !== "");
 }

@@ -28,6 +28,7 @@ import type { IndexedView } from "../store/reads.ts";
 import { listFencedAddresses } from "./fenced-addresses.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
+import { listReplacedAddresses } from "./replaced-addresses.ts";
 
 /** Builds the assignment item that carries this node's address to other nodes. */
 export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefined {
@@ -36,6 +37,7 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
   const fenced = listFencedAddresses(view, peer.id);
   // The flag is sent to every node, but only tasks on a network need it.
   const isDown = isDownOrLocked(peer) && view.tasksOfNode(peer.id).some(hasNetwork);
+  const replaced = listReplacedAddresses(view, peer);
   const pathMtu = getPathMtu(peer);
   const sourceAddresses = getNatSourceAddresses(peer);
   return {
@@ -51,6 +53,7 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
     ...(peer.manager !== undefined && { isManager: true }),
     ...(isDown && { isDown }),
     ...(fenced.length > 0 && { fenced }),
+    ...(replaced.length > 0 && { replaced }),
   };
 }
 

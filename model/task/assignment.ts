@@ -153,6 +153,8 @@ export interface PeerItem {
    * to these addresses, so they must stay reserved while they are listed. Older versions ignore this field.
    */
   readonly fenced?: readonly TaskAddress[];
+  /** The addresses of replaced tasks that the node cannot stop. Their connections are reset, except by older versions. */
+  readonly replaced?: readonly TaskAddress[];
 }
 
 export interface TaskAddress {

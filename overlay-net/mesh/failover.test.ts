@@ -20,6 +20,7 @@ interface Situation {
   /** The node that has the overlay address of task 2, or 0. */
   readonly owner?: number;
   readonly peers?: readonly number[];
+  readonly replaced?: readonly TaskAddress[];
   readonly fenced?: readonly TaskAddress[];
 }
 
@@ -35,6 +36,7 @@ function buildItems({
   owner = 2,
   peers = [2, 3],
   fenced = [],
+  replaced = [],
   isLocalTaskDown,
 }: Situation): readonly AssignmentItem[] {
   const onNetwork = (index: number) => ({ taskId: getTaskId(index), address: `10.0.1.${index}`, names: [`t${index}`] });
@@ -42,7 +44,7 @@ function buildItems({
   const subnet = { subnet: "10.0.1.0/24", gateway: "10.0.1.254" };
   return [
     { kind: "self", ...getNode(1), hostname: "n1", meshPool: "10.200.0.0/16", dataPathPort: 1, wantedRole: "worker" },
-    ...peers.map((index) => ({ kind: "peer", ...getNode(index), ...(index === 2 && { fenced }) }) as const),
+    ...peers.map((index) => ({ kind: "peer", ...getNode(index), ...(index === 2 && { fenced, replaced }) }) as const),
     { kind: "network", id: networkId, name: "app", vni: 4_097, ...subnet, internal: false, labels: {}, options: {} },
     ...[1, owner, 3].flatMap((node, at) =>
       node === 0 ? [] : ({ kind: "endpoint", networkId, ...onNetwork(at + 1), ...getNode(node) } as const),
@@ -169,4 +171,23 @@ test("rejects the valid addresses of a fence for as long as it is assigned", () 
   expect(next({ fenced }).actions).toEqual(onTask2("challenge"));
   for (let now = 0; now < 100_000; now += 10_000) expect(next({ now, fenced }).rejected).toEqual(task2);
   expect(next({ now: 100_000 }).rejected).toEqual([]);
+});
+
+const afterReplacement = {
+  backends: [1, 3],
+  replaced: [{ address: "10.200.2.7" }, { address: "10.0.1.2", networkId }],
+};
+
+test("resets the connections to a replaced task whose node still responds to probes", () => {
+  const next = start();
+  expect(next(afterReplacement)).toMatchObject({ rejected: [], wakeAt: 3_000 });
+  expect(next({ ...afterReplacement, now: 3_000 })).toMatchObject({ rejected: task2, actions: onTask2("challenge") });
+  expect(next({ now: 4_000 }).rejected).toEqual([]);
+});
+
+test("keeps the connections to a replaced task while its node reconnects after an interruption", () => {
+  const next = start();
+  next({ ...afterReplacement, silentMs: silenceMs.unresponsive });
+  expect(next({ ...afterReplacement, now: 3_000 }).rejected).toEqual([]);
+  expect(next({ now: 6_000 }).rejected).toEqual([]);
 });

@@ -1,4 +1,5 @@
 import type { MonotonicTime } from "../../base/clock.ts";
+import { getMinimum } from "../../base/collections.ts";
 import type { Assignments, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import {
@@ -53,6 +54,8 @@ const removedBackendMs = 60_000;
 /** A challenge can be lost, so it is repeated. A lost address is rejected until the last step. */
 const resetSteps = ["challenge", "challenge", "challenge", "delete"] as const;
 const resetStepMs = 2_000;
+/** A node that reconnects within this time of a task's replacement keeps that task's connections. */
+const replacedGraceMs = 3_000;
 
 interface BackendRecord {
   readonly target: TaskAddress;
@@ -71,6 +74,8 @@ interface BackendRecord {
 export class BackendFailover {
   readonly #records = new Map<string, BackendRecord>();
   #resets = new Map<string, { readonly step: number; readonly dueAt: MonotonicTime }>();
+  /** The time at which the connections to each replaced task are reset. */
+  #replacedDeadlines = new Map<string, MonotonicTime>();
   readonly #actions: ConnectionAction[] = [];
 
   plan(assigned: DesiredDataPlane, assignments: Assignments, peers: PeerStates, now: MonotonicTime): FailoverPlan {
@@ -91,7 +96,7 @@ export class BackendFailover {
         : isSilentFor(silenceMs.lost, record) || (record.wasSilent && findOwner(record.target) === undefined),
     );
     const rejected = this.#advanceResets(
-      lost.map(([, { target }]) => target),
+      [...lost.map(([, { target }]) => target), ...this.#listReplaced(assigned, peers, now)],
       assigned.rejected ?? [],
       now,
     );
@@ -106,8 +111,24 @@ export class BackendFailover {
       suspectNodes,
       lostMeshAddresses: new Set(onLostNodes.map(({ target }) => target.address)),
       downTasks,
-      wakeAt: [...this.#resets.values()].reduce((at, { dueAt }) => Math.min(at, dueAt), Number.POSITIVE_INFINITY),
+      wakeAt: getMinimum([
+        ...[...this.#resets.values()].map(({ dueAt }) => dueAt),
+        ...[...this.#replacedDeadlines.values()].filter((at) => at > now),
+      ]),
     };
+  }
+
+  /**
+   * Returns the replaced tasks whose grace period has ended. The kernel of a frozen host still responds to probes and
+   * keeps connections open, so such a node never becomes silent. A node that was silent gets a new grace period.
+   */
+  #listReplaced({ peers }: DesiredDataPlane, { silent }: PeerStates, now: MonotonicTime): readonly TaskAddress[] {
+    const targets = peers.flatMap(({ slice, replaced = [] }) => (silent.has(slice) ? [] : replaced));
+    const previous = this.#replacedDeadlines;
+    const getDeadline = (target: TaskAddress): MonotonicTime =>
+      previous.get(getAddressKey(target)) ?? now + replacedGraceMs;
+    this.#replacedDeadlines = new Map(targets.map((target) => [getAddressKey(target), getDeadline(target)]));
+    return targets.filter((target) => getDeadline(target) <= now);
   }
 
   /** Returns the nodes of the backends that have been removed since the last call. */

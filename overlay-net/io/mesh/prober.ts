@@ -103,7 +103,8 @@ export class Prober {
       if (!hasPeers && plan.wakeAt === Number.POSITIVE_INFINITY) return;
       const delayMs =
         this.#socket === undefined ? probeIntervalMs : Math.min(this.#liveness.wakeAt - now, probeIntervalMs);
-      await (delayMs >= minCoalescedMs ? waitCoalesced(delayMs, signal) : wait(Math.max(delayMs, 1), signal));
+      if (plan.wakeAt > now && plan.wakeAt <= now + delayMs) await wait(plan.wakeAt - now + 1, signal);
+      else await (delayMs >= minCoalescedMs ? waitCoalesced(delayMs, signal) : wait(Math.max(delayMs, 1), signal));
     }
   }
 

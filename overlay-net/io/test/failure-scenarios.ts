@@ -95,6 +95,15 @@ export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluste
     await assertNextLines(clients, /reset by peer/);
   },
 
+  "resets waiting clients of a replaced task on a node that still responds": async (cluster) => {
+    const clients = await openConnections(cluster);
+    const replaced = [{ address: "10.200.2.10" }, { address: "10.0.1.12", networkId: asId<"network">("n-app") }];
+    await cluster.assign((item) =>
+      item.kind === "peer" && item.slice === 2 ? { ...item, replaced } : keepBackend("t1")(item),
+    );
+    await assertNextLines(clients, /reset by peer/);
+  },
+
   "resets waiting clients when their node returns without their connections": async (cluster) => {
     const clients = await openConnections(cluster);
     await cluster.assign();
