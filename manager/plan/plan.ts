@@ -24,6 +24,7 @@ import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
 import { noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
 import { createDisruptionBudget } from "./reconcile/disruption-budget.ts";
+import { isIsolated } from "./reconcile/evacuation.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
 import { expireHolds, getNextHoldExpiry } from "./reconcile/hold.ts";
 import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
@@ -286,9 +287,10 @@ function getScope(
     if (operated !== undefined) services.add(operated);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // If a task on an overcommitted node changes, reconcile that node. The task may have freed capacity for the tasks
-    // that did not fit (marked `crowded`).
+    // that did not fit (marked `crowded`). On an isolated node, other tasks may have stayed only for this task.
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
-    if (nodeId !== undefined && clusterIndex.overcommittedNodes.has(nodeId)) nodes.add(nodeId);
+    if (nodeId !== undefined && (clusterIndex.overcommittedNodes.has(nodeId) || isIsolated(draft.node(nodeId))))
+      nodes.add(nodeId);
   }
   if (changes.some(({ table }) => table === "volume" || table === "volumeReport")) {
     for (const id of clusterIndex.queue.preassignedServices()) services.add(id);

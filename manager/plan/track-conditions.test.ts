@@ -5,7 +5,7 @@ import { isRunning } from "../../model/task/task.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
 /** Starts five nodes, and one task of `web` on w1 that may also run elsewhere. */
-function startCluster(options = "port=80:80") {
+function startCluster(options = "port=80:80", ...setup: readonly string[]) {
   const runner = new ScenarioRunner({ fullReconcileMaxTasks: 0, rehearse: true });
   const { world } = runner;
   const play = (...lines: readonly string[]): string => {
@@ -13,7 +13,7 @@ function startCluster(options = "port=80:80") {
     expect(world.replan()).toEqual([]);
     return output;
   };
-  play("nodes w1", "availability m1 pause", `create web ${options}`, "work", "nodes w2 w3 w4");
+  play("nodes w1", "availability m1 pause", ...setup, `create web ${options}`, "work", "nodes w2 w3 w4");
   const listRunning = () => [...world.state.tasks()].filter(isRunning).map(({ nodeId }) => nodeId);
   expect(listRunning()).toContain("w1");
   const listConditions = () =>
@@ -96,6 +96,28 @@ describe("network faults", () => {
     play(...reports, "work", "wait 60000", "scale web 4", "work");
     expect(listConditions()).toEqual(["w1 no-data-path active"]);
     expect(new Set(listRunning())).toEqual(new Set(["w2", "w3", "w4"]));
+  });
+
+  test.each([
+    ["the data path returns", ["describe w1 mesh=managers", "describe w2 unreachable="]],
+    ["the database stops", ["scale db 0"]],
+    ["the service is updated", ["update web image=web:2"]],
+  ])("keeps a task next to its database, in addition to its replacement, until %s", (_, events) => {
+    const { world, play } = startCluster("network=app", "network app", "create db network=app volume=data:/data");
+    const listWebNodes = () =>
+      [...world.state.tasks()]
+        .filter((task) => isRunning(task) && task.serviceName === "web")
+        .map(({ nodeId }) => nodeId);
+    play(...isolate, "work", "wait 600000", "work");
+    expect(listWebNodes().sort()).toEqual(["w1", "w2"]);
+    play(...events, "work");
+    expect(listWebNodes()).toEqual([expect.not.stringMatching("w1")]);
+  });
+
+  test("stops a moved task that shares no network with the node's database", () => {
+    const { play, listRunning } = startCluster("port=80:80", "network app", "create db network=app volume=data:/data");
+    play(...isolate, "work");
+    expect(listRunning().sort()).toEqual(["w1", "w2"]);
   });
 
   test("leaves a task that needs no data path in place", () => {

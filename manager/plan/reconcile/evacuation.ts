@@ -8,7 +8,6 @@ import { needsDataPath } from "../../../model/network/requirements.ts";
 import { findCondition, getConditions, type NodeCondition } from "../../../model/node/condition.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
-import type { Mount } from "../../../model/service/spec.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { isOutdated } from "./outdated.ts";
@@ -40,6 +39,32 @@ function getDepartureTime(task: Task, condition: NodeCondition | undefined, serv
   return onLost.kind === "replace" ? condition.since + onLost.afterMs : never;
 }
 
+/**
+ * Whether a task on a node without a data path keeps running next to its replacement. Only local tasks can reach a
+ * database on that node, so this task may be the only replica that works. The replacement is needed too, because the
+ * task may not use the database at all.
+ */
+export function staysWithLocalData(
+  task: Task,
+  node: Node | undefined,
+  { service, view }: { readonly service: ConfiguredService; readonly view: View },
+): boolean {
+  if (node === undefined || !isIsolated(node) || mountsData(task) || isOutdated(task, service, view)) return false;
+  const networks = new Set(task.attachments.map(({ networkId }) => networkId));
+  const sharesNetwork = ({ attachments }: Task): boolean =>
+    attachments.some(({ networkId }) => networks.has(networkId));
+  return [...view.tasksOfNode(node.id)].some(
+    (other) => other.status.state === "running" && mountsData(other) && sharesNetwork(other),
+  );
+}
+
+/** Whether tasks leave the node because other nodes cannot reach it. */
+export function isIsolated(node: Node | undefined): boolean {
+  return (
+    node?.conditions !== undefined && findCondition(node, ({ evacuates }) => evacuates === "networked") !== undefined
+  );
+}
+
 /** Whether the task is on a flapping node, and its replacement already runs on a healthy node. */
 export function yieldsToReplacement(
   task: Task,
@@ -65,9 +90,9 @@ export function yieldsToReplacement(
 function isMovable(task: Task, { spec, attachedTo }: ConfiguredService): boolean {
   if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || keepsVolumes(spec)) return false;
   if (!isAssigned(task) || task.release !== undefined || task.spec.RestartPolicy?.Condition === "none") return false;
-  return startsReplacementFirst(spec) || !(task.spec.ContainerSpec.Mounts ?? []).some(mayHoldData);
+  return startsReplacementFirst(spec) || !mountsData(task);
 }
 
-function mayHoldData({ Source = "", ReadOnly }: Mount): boolean {
-  return Source !== "" && ReadOnly !== true;
+function mountsData({ spec }: Task): boolean {
+  return (spec.ContainerSpec.Mounts ?? []).some(({ Source = "", ReadOnly }) => Source !== "" && ReadOnly !== true);
 }

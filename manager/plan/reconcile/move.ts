@@ -3,6 +3,7 @@ import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
 import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
+import { staysWithLocalData } from "./evacuation.ts";
 import { isDisplaced, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
 import { buildReplacement, getRetryTime, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
@@ -31,12 +32,18 @@ export function move(
   const departingTask = displacedTasks.at(-1);
   if (departingTask === undefined) return cancelUnneededMove(evaluations);
   // No user has requested the move from an impaired node, so that move must never stop a task without a replacement.
-  const isImpaired = evaluations.some(({ task, loss }) => task === departingTask && loss === "impaired");
+  const impaired = evaluations.find(({ task, loss }) => task === departingTask && loss === "impaired");
   const isStartFirst =
-    isImpaired || (startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot));
+    impaired !== undefined || (startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot));
   if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
+    if (
+      impaired !== undefined &&
+      displacedTasks.length === 1 &&
+      staysWithLocalData(departingTask, impaired.node, context)
+    )
+      return stopFailedSiblings(slot, otherTasks, context);
     const tasksToStop = displacedTasks.filter((task) => context.disruptionBudget.take([task]));
     return createMovingResult(setDesiredStates(tasksToStop, "shutdown"));
   }
