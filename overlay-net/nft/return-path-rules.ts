@@ -36,7 +36,8 @@ export function buildReturnPathRules(nodeIndex: number): Script {
       script`set local_${ip} { type ${type}; }`,
       script`set assigned_${ip} { type ${type}; }`,
       script`map macs_${ip} { type ${type} : ether_addr; }`,
-      script`set recent_${ip} { type ${type} . ether_addr; flags dynamic, timeout; timeout 30s; gc-interval 1m; }`,
+      // An address that returns to its previous node is learned again only after this timeout.
+      script`set recent_${ip} { type ${type} . ether_addr; flags dynamic, timeout; timeout 3s; gc-interval 20s; }`,
       script`map learned_${ip} { type ${type} : ether_addr; flags dynamic, timeout; timeout 7d; }`,
     ]),
     script`chain learn { }`,

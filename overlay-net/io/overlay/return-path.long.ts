@@ -69,6 +69,14 @@ describe.each([
     await expectReplies(await startClient(1, 30), 30);
   });
 
+  test("replies to an address that returns to its previous node", async () => {
+    const first = await startClient(3, 31);
+    await expectReplies(first, 31);
+    await expectReplies(await startClient(1, 31), 31);
+    await assign(3, 31);
+    expect(await request(first, "10.0.1.12", 12)).toBe("10.0.1.31");
+  });
+
   test("replies when both tasks route through their gateways, as on a large network", async () => {
     const client = await startClient(1, 22);
     for (const task of [client, cluster.at.task2]) await task.sh("ip route add 10.0.1.0/25 via 10.0.1.1");
