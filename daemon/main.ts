@@ -7,6 +7,7 @@ import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { createLogger, type Logger } from "../node/log.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
+import { startDnsWatchdog } from "./dns-watchdog.ts";
 import { serveError } from "./error-server.ts";
 import { findUnknownVariables, parseFlags } from "./flags.ts";
 import { configureGarbageCollector } from "./garbage-collector.ts";
@@ -64,6 +65,7 @@ async function main(): Promise<void> {
     await clearHost(settings, log);
     return;
   }
+  startDnsWatchdog(entryPoint, settings.stateDir, log);
   const daemonPromise = import("./start.ts").then(({ startDaemon }) =>
     startDaemon({ settings, activatedSocket, log, logHistory, onFatal: onFatalError }),
   );

@@ -33,6 +33,7 @@ export class ReplaceableDataPlane {
     onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>) => void): void =>
       this.#dataplane.prober.onUnresponsiveBackends(listener),
     onPeerHealth: (listener: (health: PeerHealth) => void): void => this.#dataplane.prober.onHealth(listener),
+    setEngineAvailable: (isAvailable: boolean): void => this.#dataplane.setEngineAvailable(isAvailable),
     onApplied: (listener: () => void): void => this.#dataplane.onApplied(listener),
     onConnectivityChange: (listener: (reason: string | undefined) => void): void =>
       this.#dataplane.onConnectivityChange(listener),

@@ -1,12 +1,17 @@
 import { execFileSync } from "node:child_process";
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Assignments } from "../model/task/assignment.ts";
 import type { Logger } from "../node/log.ts";
 import { getStatePaths, readIdentity } from "../node/state/identity.ts";
-import { getPluginSocketPath, startStandbyResolver } from "../overlay-net/io/dns/standby-resolver.ts";
+import {
+  getPluginSocketPath,
+  isMainResolverListening,
+  startStandbyResolver,
+} from "../overlay-net/io/dns/standby-resolver.ts";
 import { StateStore } from "../worker/io/state/store.ts";
+import { watchdogVariable } from "./dns-watchdog.ts";
 import type { Settings } from "./flags.ts";
 
 /**
@@ -26,42 +31,70 @@ const drainTimeoutMs = 4_000;
 const pollMs = 250;
 
 /**
- * Implements `skeind --standby-dns`. While skeind is being restarted, this process answers the DNS queries of running
+ * Implements `skeind --standby-dns`. While skeind is not running, this process answers the DNS queries of running
  * tasks, using the worker's saved state. It does not modify the state directory.
  */
 export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
+  if (process.env[watchdogVariable] === undefined) {
+    await serve(stateDir, { reason: "upgrade", isNeeded: watchRestart(pluginDir) }, log);
+    return;
+  }
+  // `skeind --clear` removes this directory.
+  const isNeeded = (): boolean => existsSync(getStatePaths(stateDir).network) && !isMainResolverListening();
+  // If skeind keeps crashing, later standby processes find the port in use, and exit. This process therefore checks
+  // again after it has released the port.
+  let hasTasks = true;
+  while (hasTasks && isNeeded()) hasTasks = await serve(stateDir, { reason: "exit", isNeeded }, log);
+}
+
+/** Returns a function that is true until the running skeind has been replaced, and has had time to start. */
+function watchRestart(pluginDir: string): () => boolean {
+  const pluginSocket = getPluginSocketPath(pluginDir);
+  let socketVersion = getFileVersion(pluginSocket);
+  const lifetimeDeadline = performance.now() + maxLifetimeMs;
+  let end = lifetimeDeadline;
+  return () => {
+    const currentSocketVersion = getFileVersion(pluginSocket);
+    if (currentSocketVersion !== socketVersion && currentSocketVersion !== "")
+      end = Math.min(lifetimeDeadline, performance.now() + startupTimeoutMs);
+    socketVersion = currentSocketVersion;
+    return performance.now() < end;
+  };
+}
+
+/** Returns false at once if no task uses the resolver. */
+async function serve(
+  stateDir: string,
+  { reason, isNeeded }: { readonly reason: "upgrade" | "exit"; readonly isNeeded: () => boolean },
+  log: Logger,
+): Promise<boolean> {
   const paths = getStatePaths(stateDir);
   const identity = await readIdentity(stateDir);
   const loadAssignments = async (): Promise<Assignments> =>
     identity === undefined ? new Map() : (await new StateStore(paths.worker, identity.nodeId).load()).assignments;
-  const pluginSocket = getPluginSocketPath(pluginDir);
-  let socketVersion = getFileVersion(pluginSocket);
-  const resolver = await startStandbyResolver(paths.network, await loadAssignments());
+  const resolver = await startStandbyResolver(paths.network, await loadAssignments(), reason);
   log.info(
     resolver === undefined
       ? "standby DNS resolver is not needed: no task on this node uses it"
       : "standby DNS resolver started",
   );
   if (process.env["NOTIFY_SOCKET"] !== undefined) execFileSync("systemd-notify", ["--ready"]);
-  if (resolver === undefined) return;
+  if (resolver === undefined) return false;
 
-  const lifetimeDeadline = performance.now() + maxLifetimeMs;
-  let end = lifetimeDeadline;
   let stateVersion = "";
-  while (performance.now() < end) {
+  while (isNeeded()) {
     await sleep(pollMs);
-    const currentSocketVersion = getFileVersion(pluginSocket);
-    if (currentSocketVersion !== socketVersion && currentSocketVersion !== "")
-      end = Math.min(lifetimeDeadline, performance.now() + startupTimeoutMs);
-    socketVersion = currentSocketVersion;
     const currentStateVersion = getDirectoryVersion(paths.worker);
     if (currentStateVersion !== stateVersion) resolver.update(await loadAssignments());
     stateVersion = currentStateVersion;
   }
   await resolver.stopRedirecting();
-  await sleep(drainTimeoutMs);
+  // A host that is being cleared has no tasks, and must be left without nftables tables.
+  const drainDeadline = performance.now() + drainTimeoutMs;
+  while (performance.now() < drainDeadline && existsSync(paths.network)) await sleep(pollMs);
   await resolver.close();
   log.info("standby DNS resolver stopped");
+  return true;
 }
 
 /** Returns a string that changes when the file is replaced or modified. It is empty if the file does not exist. */

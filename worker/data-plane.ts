@@ -19,6 +19,8 @@ export interface DataPlane {
    * arrived yet.
    */
   getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking;
+  /** While the engine is unavailable, the data plane answers the queries to the engine's DNS server. */
+  setEngineAvailable?(isAvailable: boolean): void;
   /** Runs one step of `skein doctor`. */
   diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**

@@ -96,6 +96,8 @@ export interface DataPlane {
    * failure to apply new assignments does not trigger the listener, because apply() reports that failure.
    */
   onConnectivityChange(listener: (reason: string | undefined) => void): void;
+  /** While the engine is unavailable, the data plane answers the queries to the engine's DNS server. */
+  setEngineAvailable(isAvailable: boolean): void;
   /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
   stop(): Promise<void>;
   /**
@@ -198,7 +200,12 @@ class KernelDataPlane implements DataPlane {
     this.underlay = new Underlay({ log: options.log, signal: this.#shutdown.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
     this.#endpointRepair = new EndpointRepair(this.#store, this.#overlays, this.#host);
-    this.#sandboxResolvers = new SandboxResolvers({ store: this.#store, zone: () => this.#zone, log: options.log });
+    this.#sandboxResolvers = new SandboxResolvers({
+      store: this.#store,
+      zone: () => this.#zone,
+      handleQuery: (...query) => this.#resolver.handleQuery(...query),
+      log: options.log,
+    });
     this.#endpoints = new Endpoints({
       store: this.#store,
       host: this.#host,
@@ -261,6 +268,10 @@ class KernelDataPlane implements DataPlane {
 
   onConnectivityChange(listener: (reason: string | undefined) => void): void {
     this.#driftMonitor.onConnectivityChange(listener);
+  }
+
+  setEngineAvailable(isAvailable: boolean): void {
+    this.#sandboxResolvers.setEngineAvailable(isAvailable);
   }
 
   async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {

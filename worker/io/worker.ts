@@ -612,6 +612,7 @@ class WorkerImpl implements Worker {
         for (const feature of this.#features) feature.onSynced?.();
       },
       onPing: () => this.#runtimeMonitor.tick(),
+      onAvailability: (isAvailable) => this.#options.dataplane.setEngineAvailable?.(isAvailable),
       onLost: (reason) => this.#health.markUnavailable("engine", reason),
     };
   }

@@ -108,7 +108,7 @@ export class Resolver {
     const socket = createSocket("udp4");
     const server = createServer({ allowHalfOpen: true }, (stream) => this.#serve(stream, getClient));
     socket.on("message", (message, sender) => {
-      this.#handleQuery(message, getClient(sender.address), "udp").then(
+      this.handleQuery(message, getClient(sender.address), "udp").then(
         (reply) => reply !== undefined && send(socket, reply, sender),
         () => {}, // There are no errors to handle, because the handler never rejects.
       );
@@ -137,7 +137,7 @@ export class Resolver {
   }
 
   /** Returns undefined if no response should be sent. Never rejects. */
-  async #handleQuery(
+  async handleQuery(
     message: Uint8Array,
     client: string,
     protocol: DnsRequest["protocol"],
@@ -205,7 +205,7 @@ export class Resolver {
       return;
     }
     stream.on("close", release);
-    void serveStream(stream, (message) => this.#handleQuery(message, client, "tcp"));
+    void serveStream(stream, (message) => this.handleQuery(message, client, "tcp"));
   }
 }
 

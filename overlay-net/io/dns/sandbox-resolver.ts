@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { toDataView } from "../../../base/bytes.ts";
 import { abortable } from "../../../base/io/abortable.ts";
+import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { limits } from "../../../base/limit.ts";
 import { type DnsAnswer, encodeFormatError, encodeResponse } from "../../dns/answer.ts";
@@ -12,7 +13,7 @@ import { joinScripts, type Script, script, token } from "../../nft/script.ts";
 import { buildVipRules, vipTable6DeletionScript } from "../../nft/vip-rules.ts";
 import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
-import { createProcessTable } from "../nft/process-table.ts";
+import { createOwnedTable, createProcessTable } from "../nft/process-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { serveStream } from "./tcp-stream.ts";
 
@@ -20,9 +21,13 @@ import { serveStream } from "./tcp-stream.ts";
 const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
 /** Long enough for the Docker Engine to try up to three nameservers for four seconds each. */
 const queryTimeoutMs = 13_000;
+/** The engine gets this head start, because only the engine resolves the names on its own networks. */
+const fallbackDelayMs = 200;
 
 /** Looks up a name in the cluster's DNS records. Resolves to undefined for an external name. */
 type DnsLookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
+/** Answers a query in place of an engine that does not respond. Resolves to undefined if only the engine can answer. */
+export type DnsFallback = (message: Uint8Array, protocol: "udp" | "tcp") => Promise<Uint8Array | undefined>;
 
 /**
  * Resolves the cluster's DNS names inside a single container. A container's DNS servers cannot be changed after
@@ -32,22 +37,26 @@ type DnsLookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
 export class SandboxResolver {
   readonly #sandbox: string;
   readonly #lookup: DnsLookup;
+  readonly #fallback: DnsFallback | undefined;
   readonly #stack: NetworkStack;
   readonly #closed = new AbortController();
   readonly #streams = new Set<Socket>();
   #pendingQueries = 0;
 
-  private constructor(sandbox: string, lookup: DnsLookup) {
+  private constructor(sandbox: string, lookup: DnsLookup, fallback: DnsFallback | undefined) {
     this.#sandbox = sandbox;
     this.#lookup = lookup;
+    this.#fallback = fallback;
     this.#stack = new NetworkStack(sandbox);
   }
 
-  static async start(sandbox: string, lookup: DnsLookup): Promise<SandboxResolver> {
-    const resolver = new SandboxResolver(sandbox, lookup);
+  static async start(sandbox: string, lookup: DnsLookup, fallback?: DnsFallback): Promise<SandboxResolver> {
+    const resolver = new SandboxResolver(sandbox, lookup, fallback);
     try {
       const ports = { udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() };
-      await createProcessTable(resolver.#stack, table, [buildRedirectChain(ports)]);
+      // After a crash, the next process would not replace the table of a resolver that only stands in for the engine.
+      const createTable = fallback === undefined ? createProcessTable : createOwnedTable;
+      await createTable(resolver.#stack, table, [buildRedirectChain(ports)]);
       await resolver.#deleteDnsFlows();
       return resolver;
     } catch (error) {
@@ -124,15 +133,26 @@ export class SandboxResolver {
       return await withTimeout(queryTimeoutMs, this.#closed.signal, async (signal) => {
         const answer = await abortable(this.#lookup(query), signal);
         if (answer !== undefined) return respond(answer);
-        return await (protocol === "udp"
-          ? this.#forwardOverUdp(message, signal)
-          : this.#forwardOverTcp(message, signal));
+        return await this.#forward(message, protocol, signal);
       });
     } catch {
       return respond({ code: "serverFailure" });
     } finally {
       this.#pendingQueries -= 1;
     }
+  }
+
+  async #forward(message: Uint8Array, protocol: "udp" | "tcp", timeout: AbortSignal): Promise<Uint8Array> {
+    const answered = new AbortController();
+    const signal = AbortSignal.any([timeout, answered.signal]);
+    const fromEngine =
+      protocol === "udp" ? this.#forwardOverUdp(message, signal) : this.#forwardOverTcp(message, signal);
+    const fallback = this.#fallback;
+    if (fallback === undefined) return await fromEngine;
+    const fromFallback = wait(fallbackDelayMs, signal).then(
+      async () => (await fallback(message, protocol)) ?? fromEngine,
+    );
+    return await Promise.any([fromEngine, fromFallback]).finally(() => answered.abort());
   }
 
   async #forwardOverUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {

@@ -5,20 +5,26 @@ import type { DnsQuery } from "../../dns/message.ts";
 import type { Zone } from "../../dns/zone.ts";
 import type { AttachmentStore, EndpointRecord } from "../driver/attachment-store.ts";
 import { isNamespace } from "../host/namespace.ts";
-import type { SandboxResolver } from "./sandbox-resolver.ts";
+import type { Resolver } from "./resolver.ts";
+import type { DnsFallback, SandboxResolver } from "./sandbox-resolver.ts";
 
 interface SandboxResolversOptions {
   readonly store: AttachmentStore;
   readonly zone: () => Promise<Zone>;
+  readonly handleQuery: Resolver["handleQuery"];
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** Runs a resolver in each running container that was attached to an overlay with `docker network connect`. */
+/**
+ * Runs a resolver in each running container that was attached to an overlay with `docker network connect`. While the
+ * engine is unavailable, all other containers get a resolver too, because their DNS server is a part of the engine.
+ */
 export class SandboxResolvers {
   readonly #options: SandboxResolversOptions;
   readonly #resolversBySandbox = new Map<string, SandboxResolver>();
   readonly #job = new CoalescedJob(() => this.#reconcile());
   #isClosed = false;
+  #isEngineAvailable = true;
 
   constructor(options: SandboxResolversOptions) {
     this.#options = options;
@@ -45,6 +51,12 @@ export class SandboxResolvers {
     return this.#job.request();
   }
 
+  setEngineAvailable(isAvailable: boolean): void {
+    if (isAvailable === this.#isEngineAvailable) return;
+    this.#isEngineAvailable = isAvailable;
+    void this.apply();
+  }
+
   close(): Promise<void> {
     this.#isClosed = true;
     return this.apply();
@@ -53,7 +65,9 @@ export class SandboxResolvers {
   async #reconcile(): Promise<void> {
     const { store, log } = this.#options;
     const endpoints = this.#isClosed ? [] : [...store.endpoints.values()];
-    const neededSandboxes = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
+    const neededSandboxes = new Set(
+      endpoints.flatMap(({ isConnected, sandbox }) => ((isConnected || !this.#isEngineAvailable) && sandbox) || []),
+    );
     for (const sandbox of new Set([...this.#resolversBySandbox.keys(), ...neededSandboxes])) {
       try {
         if (!neededSandboxes.has(sandbox)) await this.#stopResolver(sandbox);
@@ -66,10 +80,35 @@ export class SandboxResolvers {
 
   async #startResolver(sandbox: string): Promise<void> {
     const { SandboxResolver } = await import("./sandbox-resolver.ts");
-    this.#resolversBySandbox.set(
-      sandbox,
-      await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)),
-    );
+    const resolver = this.isNeededIn(sandbox)
+      ? await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query))
+      : await SandboxResolver.start(
+          sandbox,
+          (query) => this.#resolveForTask(sandbox, query),
+          this.#createFallback(sandbox),
+        );
+    this.#resolversBySandbox.set(sandbox, resolver);
+  }
+
+  async #resolveForTask(sandbox: string, query: DnsQuery): Promise<DnsAnswer | undefined> {
+    const zone = await this.#options.zone();
+    return resolveClusterName(zone, this.#findClient(sandbox, zone), query);
+  }
+
+  #createFallback(sandbox: string): DnsFallback {
+    return async (message, protocol) => {
+      const zone = await this.#options.zone();
+      const client = this.#findClient(sandbox, zone);
+      // Only the engine has the addresses of a service's own nameservers.
+      const usesHostNameservers = zone.tasks.get(client)?.hasNameservers === false;
+      return usesHostNameservers ? await this.#options.handleQuery(message, client, protocol) : undefined;
+    };
+  }
+
+  /** Returns the mesh address of the container's task, or an empty string. */
+  #findClient(sandbox: string, { tasks }: Zone): string {
+    const addresses = this.#getEndpoints(sandbox).map(({ address, mesh = address }) => mesh);
+    return addresses.find((address) => tasks.has(address)) ?? "";
   }
 
   async #stopResolver(sandbox: string): Promise<void> {

@@ -39,6 +39,6 @@ test("does not redirect queries if the redirect rules would remain in the kernel
   const nft = vi.spyOn(NetworkStack.prototype, "nft").mockResolvedValue();
   nft.mockRejectedValueOnce(new Error("unknown table option owner"));
   const assignments = new Map(items.map((item) => [getItemKey(item), item]));
-  await expect(startStandbyResolver(tmpdir(), assignments)).rejects.toThrow("needs Linux 5.12");
+  await expect(startStandbyResolver(tmpdir(), assignments, "upgrade")).rejects.toThrow("needs Linux 5.12");
   expect(nft).toHaveBeenCalledOnce();
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { driverName } from "../../container-networking.ts";
@@ -6,14 +7,20 @@ import { NameserverHealth } from "../../dns/nameserver-order.ts";
 import { dockerDefaultNameservers } from "../../dns/resolv-conf.ts";
 import { buildZone } from "../../dns/zone.ts";
 import { isMeshAddress } from "../../nft/host-rules.ts";
-import { buildStandbyRules, getStandbyTable, standbyPorts } from "../../nft/resolver-rules.ts";
+import {
+  buildStandbyRules,
+  getStandbyTable,
+  resolverPorts,
+  standbyPorts,
+  watchdogPort,
+} from "../../nft/resolver-rules.ts";
 import { script } from "../../nft/script.ts";
 import { AttachmentStore } from "../driver/attachment-store.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { createOwnedTable } from "../nft/process-table.ts";
 import { Resolver } from "./resolver.ts";
 
-/** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind restarts. */
+/** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind is not running. */
 export interface StandbyResolver {
   /** Replaces the DNS records. This does not change which tasks have their queries redirected. */
   update(assignments: Assignments): void;
@@ -33,6 +40,7 @@ const placeholderMtu = 1_500;
 export async function startStandbyResolver(
   stateDir: string,
   assignments: Assignments,
+  reason: "upgrade" | "exit",
 ): Promise<StandbyResolver | undefined> {
   const initialState = computeDesiredState(assignments, placeholderMtu);
   const clients = initialState?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];
@@ -50,7 +58,7 @@ export async function startStandbyResolver(
     hasOtherEgress: (client) => store.hasOtherEgress(client),
   });
   const host = new NetworkStack();
-  const port = await resolver.listen(zone.self, standbyPorts);
+  const port = await resolver.listen(zone.self, reason === "upgrade" ? standbyPorts : [watchdogPort]);
   const close = async (): Promise<void> => {
     await resolver.close();
     await host.close();
@@ -82,4 +90,11 @@ export async function startStandbyResolver(
  */
 export function getPluginSocketPath(pluginDir: string): string {
   return `${pluginDir}/${driverName}.sock`;
+}
+
+/** Whether skeind's resolver is listening. Its TCP socket is not checked, because a host can have very many of those. */
+export function isMainResolverListening(): boolean {
+  // Matches the unconnected sockets that are bound to a single address.
+  const sockets = readFileSync("/proc/net/udp", "utf8").matchAll(/: (?!0{8})\w{8}:(\w{4}) 0{8}:0{4} /g);
+  return [...sockets].some(([, port = ""]) => resolverPorts.some((own) => own === Number.parseInt(port, 16)));
 }

@@ -31,6 +31,8 @@ interface ContainerWatcherCallbacks {
   onSynced(): void;
   /** Called each time the engine responds to the periodic ping. */
   onPing?(): void;
+  /** Called with the result of each attempt to reach the engine. */
+  onAvailability?(isAvailable: boolean): void;
   /**
    * Called when the engine has been unavailable for a long time. It is called repeatedly until the engine is back and
    * `onSynced` has been called.
@@ -124,6 +126,7 @@ export class ContainerWatcher {
 
   #recordSuccess(): void {
     this.#failures = 0;
+    this.#options.target.onAvailability?.(true);
     this.#lastResponseAt = this.#options.clock.monotonic();
   }
 
@@ -131,6 +134,7 @@ export class ContainerWatcher {
     const { target, clock, log } = this.#options;
     const reason = getErrorMessage(error);
     const isUnavailable = isEngineError(error, "away");
+    target.onAvailability?.(!isUnavailable);
     if (this.#failures === 0)
       log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
         reason,
