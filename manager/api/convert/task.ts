@@ -17,11 +17,14 @@ interface TaskContext {
   readonly networkOf: (id: NetworkId) => Network | undefined;
   readonly ingressOf?: IngressLookup;
   readonly volumeWarning?: string | undefined;
+  /** Whether the task is on a down node, and still receives its service's traffic. */
+  readonly keepsTraffic?: boolean;
   readonly now: Instant;
 }
 
 /** Converts a task to Docker's API format. */
-export function convertTask(task: Task, { networkOf, ingressOf, volumeWarning, now }: TaskContext): answer.Task {
+export function convertTask(task: Task, context: TaskContext): answer.Task {
+  const { networkOf, ingressOf, now } = context;
   const ingress = ingressOf?.(task);
   const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
     const network = networkOf(attachment.networkId);
@@ -40,7 +43,7 @@ export function convertTask(task: Task, { networkOf, ingressOf, volumeWarning, n
     Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
     Role: task.release === undefined ? task.canary && "canary" : task.run === undefined ? "release" : "run",
     NodeID: task.nodeId,
-    Status: convertStatus(task, now, volumeWarning),
+    Status: convertStatus(task, context),
     DesiredState: getReportedDesiredState(task, now),
     NetworksAttachments: attachments.length === 0 ? undefined : attachments,
     GenericResources: task.genericResources,
@@ -62,12 +65,15 @@ export function getReportedDesiredState(
   return nodeLossPolicy.kind === "replace" && away + nodeLossPolicy.afterMs <= now ? "shutdown" : desiredState;
 }
 
-function convertStatus(task: Task, now: Instant, volumeWarning: string | undefined): answer.TaskStatus {
+function convertStatus(task: Task, { now, volumeWarning, keepsTraffic }: TaskContext): answer.TaskStatus {
   const { status } = task;
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
-  const error =
-    describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWaitReason(task, now) : status.error);
+  // The note comes first, because task lists truncate the error.
+  const waitReason = keepsTraffic
+    ? `still receives traffic; ${describeWaitReason(task, now)}`
+    : describeWaitReason(task, now);
+  const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? waitReason : status.error);
   // Put an image warning into the error field as well, because Docker clients display a task's error field but not its
   // message field.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;

@@ -261,6 +261,8 @@ describe("tasks", () => {
       pluck(await list("/tasks", { service: ["web"], "desired-state": [state] }), "ID");
     expect(await ids("running")).toEqual([]);
     expect(await ids("shutdown")).toHaveLength(2);
+    const Status = { Err: expect.stringMatching(/^still receives traffic; node has been down/) };
+    expect(await endpoint.get("/tasks/t1")).toMatchObject({ value: { Status } });
   });
 
   test("finds a task by ID prefix", async () => {

@@ -1,6 +1,7 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
+import { isBackend, isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
 import { type Task, taskStates } from "../../../model/task/task.ts";
 import { getAnonymousVolumeWarning } from "../../volume/anonymous-volumes.ts";
 import type { ReadBackend } from "../backend.ts";
@@ -43,6 +44,7 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
           networkOf: (id) => view.network(id),
           ingressOf,
           volumeWarning: getVolumeWarning(view, task),
+          keepsTraffic: keepsTraffic(view, task),
           now,
         })
       : undefined,
@@ -59,9 +61,17 @@ async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiRespo
       networkOf: (id) => view.network(id),
       ingressOf: createIngressLookup(view),
       volumeWarning: getVolumeWarning(view, task),
+      keepsTraffic: keepsTraffic(view, task),
       now,
     }),
   );
+}
+
+function keepsTraffic(view: View, task: Task): boolean {
+  if (!isUnconfirmed(task)) return false;
+  const tasks = [...view.tasksOfService(task.serviceId)];
+  // The first check usually ends early, which keeps the list of a large service fast.
+  return !tasks.some(isBackend) && selectBackends(tasks).some(({ id }) => id === task.id);
 }
 
 function getVolumeWarning(view: View, { serviceId, spec, status }: Task): string | undefined {
