@@ -54,7 +54,7 @@ export function NodesPage(): ReactNode {
       )}
     </tr>
   );
-  const columns = { Node: "3fr", Status: "9.5rem", Role: "7.5rem", Workload: "8rem", Usage: "14rem", Versions: "3fr" };
+  const columns = { Node: "3fr", Status: "11rem", Role: "7.5rem", Workload: "8rem", Usage: "14rem", Versions: "3fr" };
   return (
     <>
       <PageHeader
