@@ -21,7 +21,8 @@ export function observe(draft: Draft, observation: Observation, context: Context
   if (node === undefined) return; // Ignore reports from a removed node. Its tasks are already orphaned.
   if (observation.kind === "nodeStatus") observeStatus(draft, node, observation, context.now);
   else if (observation.kind === "logDisk") observeLogDisk(draft, node, observation.fullDirectory);
-  else if (observation.kind === "logStall") draft.put("node", { ...node, isLogStalled: observation.isStalled });
+  else if (observation.kind === "logStall")
+    draft.put("node", { ...node, isLogStalled: observation.isStalled, isRaftBlocked: observation.isBlocked });
   else for (const report of observation.reports) observeReport(draft, node.id, report, context.now);
 }
 

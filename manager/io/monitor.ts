@@ -14,10 +14,12 @@ export interface ManagerMonitor {
   getPingFields(): PingResponse;
 }
 
+export type MonitorStatus = Pick<RaftStatus, "id" | "members" | "role" | "appliedIndex" | "lastEntry" | "matchIndexes">;
+
 export interface MonitorPort {
   readonly options: Pick<ManagerOptions, "clusterId" | "quorumAlertPath">;
   readonly view: () => View;
-  readonly status: () => Pick<RaftStatus, "id" | "members">;
+  readonly status: () => MonitorStatus;
   /**
    * Returns the monotonic time at which this manager lost its leader, or -Infinity if it has had no leader since it
    * started.

@@ -13,7 +13,7 @@ export type Observation =
    * space again.
    */
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
-  | { readonly kind: "logStall"; readonly nodeId: NodeId; readonly isStalled: boolean }
+  | { readonly kind: "logStall"; readonly nodeId: NodeId; readonly isStalled: boolean; readonly isBlocked: boolean }
   | {
       /**
        * `ready`: the node opened a session. `disconnected`: the node opened a session, but is a manager that is waiting

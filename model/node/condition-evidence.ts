@@ -47,7 +47,9 @@ function findLocalEvidence(node: Node, now: Instant): readonly Evidence[] {
   if (getFlappingEnd(node) > now) add("flapping", "the node went down repeatedly within a few minutes");
   if (node.status.state === "down") return evidence;
   if (node.description?.runtimeHang) add("runtime-hung", node.description.runtimeHang);
-  if (node.isLogStalled) add("disk-hung", "this manager saves no Raft entries, and does not count towards quorum");
+  if (node.isRaftBlocked)
+    add("raft-blocked", "this manager receives no Raft entries, and does not count towards quorum");
+  else if (node.isLogStalled) add("disk-hung", "this manager saves no Raft entries, and does not count towards quorum");
   if (getStartFailureEnd(node) > now) add("starts-fail", "containers that start on other nodes fail to start here");
   if (node.description?.isLowOnMemory) add("low-memory", "the host has almost no memory available");
   return evidence;

@@ -34,6 +34,7 @@ const rules = {
     evacuates: "networked",
   },
   "disk-hung": { label: "disk hung", level: "error", delayMs: 0, isAvoided: true },
+  "raft-blocked": { label: "Raft blocked", level: "error", delayMs: 0 },
   "starts-fail": { label: "starts fail", level: "error", delayMs: 0, isAvoided: true },
   "peer-unreachable": { label: "peer unreachable", level: "error", delayMs: 20_000 },
   "packet-loss": { label: "packet loss", level: "warning", delayMs: 20_000, isAvoided: true },

@@ -28,8 +28,10 @@ export interface Node {
    * clears this field.
    */
   readonly fullLogDirectory?: string;
-  /** Whether the manager responds to Raft heartbeats, but saves no entries. The leader maintains this field. */
+  /** Whether the manager is up, but saves no Raft entries. The leader maintains this field. */
   readonly isLogStalled?: boolean;
+  /** Whether the log has stalled because the leader cannot reach this manager. */
+  readonly isRaftBlocked?: boolean;
   /** The planner derives this field from the reports of all nodes. Read it with `getConditions`. */
   readonly conditions?: readonly NodeCondition[];
   /** The last few times at which the node was marked down while it was active, oldest first. */

@@ -23,3 +23,6 @@ export function isNodeFault(task: Pick<Task, "status">): boolean {
   const { state, error = "" } = task.status;
   return isStartFailure(task) && !specErrors.test(error) && (state === "failed" || creationErrors.test(error));
 }
+
+/** The limit for a start that hangs, and the error of the task. */
+export const startTimeout = { ms: 60_000, message: "the container runtime did not respond for 60 seconds" } as const;

@@ -4,6 +4,7 @@ import { formatCondition } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
+import { startTimeout } from "../../../model/task/start-failure.ts";
 
 interface ConditionAdvice {
   readonly title: (name: string) => string;
@@ -21,6 +22,7 @@ const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
   },
   "no-data-path": { title: (name) => `Node ${name} has no data path`, command: () => "skein doctor" },
   "disk-hung": { title: (name) => `The disk on ${name} is not responding`, command: () => "dmesg", isLocal: true },
+  "raft-blocked": { title: (name) => `The leader cannot reach manager ${name}`, command: () => "skein doctor" },
   "starts-fail": {
     title: (name) => `Containers fail to start on ${name}`,
     command: ({ id }) => `skein node ps --no-trunc ${id}`,
@@ -41,7 +43,10 @@ export function findConditionProblems(node: Node): readonly Problem[] {
   // The last reports of a down node are outdated. Flapping must outlast each downtime, or it would never be alerted.
   const conditions = getConditions(node).filter(({ kind }) => kind === "flapping" || !isDownOrLocked(node));
   return conditions.map((condition) => {
-    const { kind, since } = condition;
+    const { kind } = condition;
+    // A start that has timed out was already hanging, so the alert needs no further delay.
+    const hasTimedOut = kind === "starts-fail" && node.startFailure?.error.includes(startTimeout.message) === true;
+    const since = condition.since - (hasTimedOut ? startTimeout.ms : 0);
     const { title, command, isLocal } = advice[kind];
     return {
       id: `${kind}/${node.id}`,

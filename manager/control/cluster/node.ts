@@ -190,7 +190,9 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   if (node.manager === undefined) return;
   // Also count recently demoted nodes as leaving. They may still be Raft voters, but will soon lose their vote.
   const leavingNodes = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
-  if (!keepsQuorum(voters, new Set(leavingNodes.flatMap(({ manager }) => manager?.raftId ?? [])))) {
+  const stalledIds = new Set(nodes.filter(({ isLogStalled }) => isLogStalled).map(({ manager }) => manager?.raftId));
+  const workingVoters = voters.map(({ id, reachable }) => ({ id, reachable: reachable && !stalledIds.has(id) }));
+  if (!keepsQuorum(workingVoters, new Set(leavingNodes.flatMap(({ manager }) => manager?.raftId ?? [])))) {
     throw precondition("can't remove member from the raft: this would result in a loss of quorum");
   }
 }

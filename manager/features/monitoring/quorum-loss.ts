@@ -36,3 +36,15 @@ export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLos
     command: "systemctl status skeind",
   };
 }
+
+/** Describes a leader that cannot commit, because these managers save no entries. */
+export function describeHungDisks(since: Instant, names: readonly string[]): Problem {
+  return {
+    ...quorumLoss,
+    level: "error",
+    about: { kind: "swarm", id: "", name: "managers" },
+    cause: `The disk on ${names.toSorted().join(", ")} is not responding, so no change can be saved. Tasks keep running, but failed tasks are not replaced. On that host, run:`,
+    since,
+    command: "dmesg",
+  };
+}

@@ -228,7 +228,8 @@ export class Leader implements ManagerBackend {
     for (const node of store.state.nodes()) {
       const member = members.find(({ id }) => id === node.manager?.raftId);
       if (node.manager === undefined) continue;
-      states.set(node.id, { leader: member?.id === leaderId, reachable: member !== undefined && isHealthy(member) });
+      const reachable = member !== undefined && isHealthy(member) && node.isLogStalled !== true;
+      states.set(node.id, { leader: member?.id === leaderId, reachable });
     }
     return states;
   }

@@ -18,3 +18,16 @@ test("reports a reachable manager that saves no entry for 30 seconds, until it m
   expect(check(126, 0)).toBe(true);
   expect([check(127, 3), check(128, 9), check(999, 9)]).not.toContain(true);
 });
+
+test("reports a ready manager that saves no entry and is only intermittently reachable as blocked", () => {
+  const world = new TestLeader();
+  const detector = new StalledLogDetector();
+  const check = (seconds: number, index: number, reachable: boolean): readonly string[] => {
+    const status = { commitIndex: 9, matchIndexes: { 1: index }, members: [{ id: 1, reachable }] };
+    world.observe(...detector.check(status as unknown as RaftStatus, world.state, seconds * 1_000));
+    return findNodeProblems(world.state, world.now).map(({ id }) => id);
+  };
+  expect([...check(0, 1, true), ...check(29, 1, false)]).toEqual([]);
+  expect(check(30, 1, true)).toEqual(["raft-blocked/m1"]);
+  expect(check(31, 9, true)).toEqual([]);
+});

@@ -19,6 +19,7 @@ export interface Scenario {
 const workerDown = /w2 (is )?down/;
 const noDataPath = /w2.*no data path/;
 const runtimeHung = /w2.*runtime hung/;
+const startsFail = /w2.*starts fail/;
 const noQuorum = /lost quorum|does not have a leader/;
 const workerDies = { inject: ({ lab }: Testbed) => lab.kill("w2"), cause: workerDown, lost: /^db/ };
 
@@ -61,11 +62,16 @@ export const scenarios: readonly Scenario[] = [
     },
     cause: runtimeHung,
   },
-  { name: "starts-hang", inject: (bed) => breakStarts(bed, "sleep 600"), cause: runtimeHung },
-  { name: "starts-fail", inject: (bed) => breakStarts(bed, "exit 1"), cause: /w2.*starts fail/ },
+  { name: "starts-hang", inject: (bed) => breakStarts(bed, "sleep 600"), cause: startsFail },
+  { name: "starts-fail", inject: (bed) => breakStarts(bed, "exit 1"), cause: startsFail },
   { name: "proxy-hangs", inject: (bed) => hang(bed, "w1", "haproxy"), isSkeinOnly: true },
   { name: "leader-dies", inject: ({ lab, leader }) => lab.kill(leader), cause: /m\d (is down|down|\w+ unreachable)/ },
-  { name: "leader-port-blocked", inject: (bed) => block(bed, bed.leader, "tcp dport 2377"), minSeconds: 30 },
+  {
+    name: "leader-port-blocked",
+    inject: (bed) => block(bed, bed.leader, "tcp dport 2377"),
+    cause: /m\d.*Raft blocked/,
+    minSeconds: 30,
+  },
   { name: "leader-disk-hangs", inject: hangLeaderDisk, cause: /m\d.*disk|disk.*m\d/ },
   {
     name: "follower-misses-leader",

@@ -1,4 +1,5 @@
 import { abortable } from "../../../base/io/abortable.ts";
+import { startTimeout } from "../../../model/task/start-failure.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
 
@@ -47,8 +48,7 @@ export class RuntimeMonitor {
     if (!this.#isProbing && (this.#runtimeHang !== "" || this.#now - this.#probedAt >= pings.betweenProbes))
       void this.#probe();
     for (const [timeout, since] of this.#pendingStarts)
-      if (this.#getStalledPings(since) > pings.startTimeout)
-        timeout.abort(new StartTimeoutError("the container runtime did not respond for 60 seconds"));
+      if (this.#getStalledPings(since) > pings.startTimeout) timeout.abort(new StartTimeoutError(startTimeout.message));
   }
 
   /**

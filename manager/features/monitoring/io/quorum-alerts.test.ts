@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
+import type { MonitorStatus } from "../../../io/monitor.ts";
 import { QuorumAlertFile } from "./quorum-alert-file.ts";
 import { QuorumAlerts } from "./quorum-alerts.ts";
 
@@ -11,6 +12,7 @@ interface TestManager {
   readonly alerts: QuorumAlerts;
   leaderlessSince: number | undefined;
   canPost: boolean;
+  status?: Partial<MonitorStatus>;
 }
 
 const members = [1, 2, 3, 4, 5].map((id) => ({ id, address: `m${id}`, learner: false }));
@@ -27,7 +29,14 @@ async function start(id: number, leaderlessSince?: number): Promise<TestManager>
     canPost: true,
     alerts: new QuorumAlerts({
       view: () => rows.view(),
-      status: () => ({ id, members }),
+      status: () => ({
+        id,
+        members,
+        role: "follower",
+        appliedIndex: 0,
+        lastEntry: { term: 1, index: 99 },
+        ...manager.status,
+      }),
       leaderlessSince: () => manager.leaderlessSince,
       ping: async (address) => {
         const peer = running.get(address);
@@ -97,6 +106,21 @@ test("gives a booting cluster two minutes to elect a leader before it sends an a
   await start(2, Number.NEGATIVE_INFINITY);
   expect(await watch(120)).toEqual([]);
   expect(await watch(600)).toEqual([lost("m1")]);
+});
+
+test("names the hung disk of a single manager, but ignores a leader that is only busy", async () => {
+  const manager = await start(1);
+  const apply = (index: number): void => {
+    const self = { id: 1, address: "m1", learner: false, reachable: true };
+    manager.status = { role: "leader", members: [self], appliedIndex: index, matchIndexes: { 1: index } };
+  };
+  for (const index of [1, 2, 3]) {
+    apply(index);
+    expect(await watch(25)).toEqual([]);
+  }
+  expect(await watch(600)).toEqual([expect.stringContaining("The disk on m1 is not responding")]);
+  apply(99);
+  expect(await watch(600)).toEqual([resolved("m1")]);
 });
 
 test("sends no alert if another manager has a leader", async () => {

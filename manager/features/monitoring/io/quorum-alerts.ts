@@ -1,12 +1,15 @@
 import { nextBackoffDelay } from "../../../../base/backoff.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import { repeat } from "../../../../base/io/wait.ts";
+import type { Problem } from "../../../../model/api/live.ts";
 import type { Alert } from "../../../../model/cluster/alert.ts";
 import { getHostname } from "../../../../model/node/description.ts";
+import type { Member } from "../../../../raft/io/types.ts";
 import { describeFullManagers } from "../../../io/membership/full-disks.ts";
 import type { ManagerMonitor, MonitorPort, PingResponse } from "../../../io/monitor.ts";
 import { type AlertMessage, buildWebhookRequest } from "../alert-message.ts";
-import { describeQuorumLoss, quorumLoss } from "../quorum-loss.ts";
+import { describeHungDisks, describeQuorumLoss, quorumLoss } from "../quorum-loss.ts";
+import { StalledCommitDetector } from "../stalled-commits.ts";
 import type { AlertsPort } from "./alerts.ts";
 import type { QuorumAlertFile, SentQuorumAlert } from "./quorum-alert-file.ts";
 
@@ -41,6 +44,7 @@ const retryDelays = { first: 10_000, max: 300_000 } as const;
 export class QuorumAlerts implements ManagerMonitor {
   readonly #port: QuorumAlertsPort;
   readonly #startedAt: number;
+  readonly #stalledCommits = new StalledCommitDetector();
   #sent: SentQuorumAlert | undefined;
   #hadLeader = false;
   #backoff: { readonly until: number; readonly ms: number } | undefined;
@@ -73,16 +77,40 @@ export class QuorumAlerts implements ManagerMonitor {
   }
 
   async check(signal: AbortSignal): Promise<void> {
-    const { leaderlessSince, view, clock } = this.#port;
+    const { leaderlessSince, view, status, clock } = this.#port;
     const since = leaderlessSince();
-    const hasLeader = since === undefined && view().cluster() !== undefined;
+    const stalledSince = this.#stalledCommits.check(status(), clock.monotonic());
+    const hasLeader = since === undefined && stalledSince === undefined && view().cluster() !== undefined;
     const isUnchanged = hasLeader === this.#hadLeader;
     this.#hadLeader = hasLeader;
     if (!isUnchanged) this.#backoff = undefined;
     if (clock.monotonic() < (this.#backoff?.until ?? Number.NEGATIVE_INFINITY)) return;
     // Require a leader in two consecutive checks, so that a short-lived leader does not resolve the alert.
     if (hasLeader && isUnchanged) await this.#resolve(signal);
+    else if (stalledSince !== undefined) await this.#alertHungDisks(clock.monotonic() - stalledSince, signal);
     else if (since !== undefined) await this.#alert(since, signal);
+  }
+
+  async #alertHungDisks(stalledMs: number, signal: AbortSignal): Promise<void> {
+    if (stalledMs < alertDelayMs) return;
+    const { view, status, clock } = this.#port;
+    const { members, matchIndexes, appliedIndex } = status();
+    const hung = members.filter(({ id, reachable }) => reachable && (matchIndexes?.[id] ?? 0) <= appliedIndex);
+    const since = this.#sent?.since ?? Math.round(clock.now() - stalledMs);
+    const problem = describeHungDisks(
+      since,
+      hung.map((member) => this.#getName(member)),
+    );
+    await this.#begin(
+      [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id)),
+      problem,
+      signal,
+    );
+  }
+
+  #getName({ id, address }: Member): string {
+    const node = [...this.#port.view().nodes()].find(({ manager }) => manager?.raftId === id);
+    return (node && getHostname(node)) || address;
   }
 
   async #alert(lostAt: number, signal: AbortSignal): Promise<void> {
@@ -98,8 +126,7 @@ export class QuorumAlerts implements ManagerMonitor {
       members.map(async (member) => {
         const reply: PingResponse | undefined =
           member.id === selfId ? {} : await ping(member.address, signal).catch(() => undefined);
-        const node = [...view().nodes()].find(({ manager }) => manager?.raftId === member.id);
-        return { ...member, reply, name: (node && getHostname(node)) || member.address };
+        return { ...member, reply, name: this.#getName(member) };
       }),
     );
     if (signal.aborted || leaderlessSince() === undefined) return;
@@ -118,6 +145,11 @@ export class QuorumAlerts implements ManagerMonitor {
     });
     const sentByOthers = new Set(managers.flatMap(({ reply }) => reply?.quorumAlertIds ?? []));
     const due = unnotifiedWebhooks.filter(({ id }) => !sentByOthers.has(id));
+    await this.#begin(due, problem, signal);
+  }
+
+  async #begin(due: readonly Alert[], problem: Problem, signal: AbortSignal): Promise<void> {
+    const { since } = problem;
     const deliveredIds = await this.#send(due, { kind: "begins", problem }, signal);
     if (deliveredIds.length > 0) await this.#record({ since, alertIds: [...this.notifiedIds, ...deliveredIds] });
   }
