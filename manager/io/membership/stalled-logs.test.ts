@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
 import { findNodeProblems } from "../../api/overview/problem.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { StalledLogDetector } from "./stalled-logs.ts";
 
 test("reports a reachable manager that saves no entry for 30 seconds, until it makes progress", () => {
@@ -30,4 +32,12 @@ test("reports a ready manager that saves no entry and is only intermittently rea
   expect([...check(0, 1, true), ...check(29, 1, false)]).toEqual([]);
   expect(check(30, 1, true)).toEqual(["raft-blocked/m1"]);
   expect(check(31, 9, true)).toEqual([]);
+});
+
+test("rejects a demotion after which quorum would need a manager that saves no entries", () => {
+  const script = new ScenarioRunner();
+  script.run("nodes m2 m3");
+  script.world.observe({ kind: "logStall", nodeId: asId("m3"), isStalled: true, isBlocked: false });
+  expect(script.run("role m2 worker")).toContain("loss of quorum");
+  expect(script.run("role m3 worker")).toContain("node m3 ready active worker");
 });
