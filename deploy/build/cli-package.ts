@@ -5,8 +5,12 @@ export const cliPackageName = `skein-cli-${version}.tgz`;
 
 const minNodeVersion = 24;
 
-/** The launcher checks the Node.js version first, because an older version would fail later with an obscure error. */
-const launcher = `#!/usr/bin/env node
+/**
+ * The launcher is both a shell script and JavaScript. Node.js needs "--" to leave the CLI's --env-file alone, and
+ * BusyBox's `env` cannot pass that argument in a shebang line. An older Node.js would fail with an obscure error.
+ */
+const launcher = `#!/bin/sh
+":" //; exec node -- "$0" "$@"
 if (parseInt(process.versions.node, 10) < ${minNodeVersion}) {
   console.error("skein requires Node.js ${minNodeVersion} or newer, but this is Node.js " + process.versions.node);
   process.exit(1);

@@ -28,7 +28,7 @@ describe.runIf(process.getuid?.() === 0)("without glibc", () => {
 
   test("falls back to the Node.js on the PATH", async () => {
     installNode("v24.1.0");
-    expect(await runSkein()).toEqual({ code: 0, stdout: "v24.1.0 /skein/cli/main.ts\n", stderr: "" });
+    expect(await runSkein()).toEqual({ code: 0, stdout: "v24.1.0 -- /skein/cli/main.ts\n", stderr: "" });
   });
 
   test("explains what to install when Node.js is missing from the PATH or is too old", async () => {

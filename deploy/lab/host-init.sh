@@ -64,7 +64,7 @@ rm -f "$RUN_DIRECTORY/skein.sock" "$RUN_DIRECTORY/docker.sock"
 ln -s "$RUN_DIRECTORY/skein.sock" /run/skein/skein.sock
 ln -s "$RUN_DIRECTORY/docker.sock" /run/docker.sock
 mkdir -p /run/bin /run/busybox
-printf '#!/bin/sh\nexec node %s/cli/main.ts "$@"\n' "$REPOSITORY" >/run/bin/skein
+printf '#!/bin/sh\nexec node -- %s/cli/main.ts "$@"\n' "$REPOSITORY" >/run/bin/skein
 chmod 755 /run/bin/skein
 busybox --install -s /run/busybox
 # Forwarding is off, as on a fresh machine. The engine turns it on, and then also sets the FORWARD policy to DROP.

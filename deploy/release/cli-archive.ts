@@ -21,7 +21,7 @@ home=\${XDG_CACHE_HOME:-\${HOME:-}}
 if [ -z "\${NODE_COMPILE_CACHE:-}" ] && [ -O "$home" ] && [ ! -k "$home" ]; then
   export NODE_COMPILE_CACHE="\${XDG_CACHE_HOME:-$home/.cache}/skein"
 fi
-exec "$root/node/node" "$root/cli/main.cjs" "$@"
+exec "$root/node/node" -- "$root/cli/main.cjs" "$@"
 `;
 
 /** Returns an archive with a CLI build and Node.js. The binary is unmodified, so that its macOS signature stays valid. */
