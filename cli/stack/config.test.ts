@@ -110,7 +110,7 @@ test("handles thousands of merge keys", async () => {
 
 describe("prints a single warning for", () => {
   test.each([
-    ["networks: { back: { driver: bridge } }", "compose.yml:1:21 networks.back.driver: bridge is ignored"],
+    ["networks: { back: { driver: bridge } }", "note: these settings have no effect in a stack: driver: bridge"],
     [
       "networks: { back: { driver_opts: { com.docker.network.bridge.name: br0 } } }",
       "ignored: this option applies to bridge networks",

@@ -30,6 +30,7 @@ export const config = command({
     const stack = loaded.compose.name ?? placeholderName;
     const project = openProjectFiles(loaded.directory);
     const converted = skipInterpolation ? loaded : convertLocalMounts(loaded, { stack, project });
+    for (const note of converted.notes) context.terminal.warn(`note: ${note}\n`);
     for (const warning of converted.warnings) context.terminal.warn(`warning: ${warning}\n`);
     // Skip validation if variables were not interpolated, because names that contain variables cannot be validated.
     if (!skipInterpolation) checkStack(converted, stack, createDataReader(context.directory));

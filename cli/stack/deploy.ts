@@ -59,6 +59,7 @@ export const deploy = command({
     const stack = input ?? getStackName(files.compose);
     const loaded = await resolveLocalMounts(context, files, stack);
     const { compose, disabled, warnings } = loaded;
+    for (const note of loaded.notes) context.terminal.warn(`note: ${note}\n`);
     for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
     const plan = checkStack(loaded, stack, createDataReader(context.directory));
     if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {

@@ -73,7 +73,11 @@ describe.each(examples)(
     const run = async (...args: readonly string[]) => {
       const options = { host: stub.host, directory: directory(), environment: { HOME: "/home/me", ...environment } };
       const { exitCode, stdout, stderr } = await skein(["stack", ...args], options);
-      return { exitCode, stdout, said: stderr.split("\n").filter((line) => line !== "") };
+      return {
+        exitCode,
+        stdout,
+        said: stderr.split("\n").filter((line) => line !== "" && !line.startsWith("note: these settings")),
+      };
     };
 
     test("produces the expected output", async () => {

@@ -42,8 +42,8 @@ export async function loadFiles(
 ): Promise<LoadResult> {
   const { directory } = context;
   const input = values["compose-file"].flatMap((name) => name.split(",")).filter((name) => name !== "");
-  const names =
-    input.length === 0 ? findDefaultFiles(directory, loadVariables(directory, context, values).variables) : input;
+  const found = input.length === 0 ? loadVariables(directory, context, values) : undefined;
+  const names = found === undefined ? input : findDefaultFiles(directory, found.variables);
   const first = names[0] ?? "-";
   const projectDirectory = first === "-" ? directory : dirname(resolve(directory, first));
   const files: { name: string; path: string; text: string }[] = [];
@@ -53,9 +53,11 @@ export async function loadFiles(
     if (text === undefined) throw new CliError(`${name}: no such file`);
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
-  const { variables, warnings } = loadVariables(projectDirectory, context, values);
+  // An --env-file may be a pipe, which can be read only once.
+  const { variables, warnings } =
+    found !== undefined && values["env-file"].length > 0 ? found : loadVariables(projectDirectory, context, values);
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
-  const loaded = loadCompose({
+  return loadCompose({
     files,
     directory: projectDirectory,
     variables,
@@ -63,8 +65,9 @@ export async function loadFiles(
     readText,
     stack,
     skipInterpolation,
+    defersUnsupportedKeys: !skipInterpolation,
+    warnings,
   });
-  return { ...loaded, warnings: [...warnings, ...loaded.warnings] };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { ContainerSpec } from "../../model/service/spec.ts";
@@ -128,7 +129,10 @@ test("uploads several directories of the maximum size to one service", async () 
 }, 60_000);
 
 test.each<[string, Files, string]>([
-  ["./db:/db", { "db/a": "a" }, 'is a writable directory.*"db:/db".*"./db:/db:ro".*"/absolute/path:/db"'],
+  ["./db:/db", { "db/a": "a" }, 'is a writable directory.*"./db:/db:ro".*"db:/db".*"/absolute/path:/db"'],
+  ["./db:/db", { "db/.gitkeep": "", "db/a": "\0" }, 'mount it. To store data, write "db:/db"'],
+  ["./a.sql:/a", { "a.sql": "x".repeat(1_024_000) }, "copy it into the image(?!.*volume)"],
+  ["./a.conf:/a.conf", {}, "To upload it, create ./a.conf(?!.*volume)"],
   ["./db:/db", {}, "does not exist"],
   ["./db:/db", { db: "" }, "is an empty writable file"],
   ["./db:/db", { db: "SQLite format 3\0" }, "is a writable binary file"],
@@ -185,6 +189,39 @@ test("suggests one new volume for each directory, and names the mounts that need
   const { stderr } = await tryDeploy();
   expect(stderr.match(/(?<=add ")[\w-]+/g)).toEqual(["plugins", "client-plugins", "data-data"]);
   expect(stderr).toContain("./site.conf needs no change");
+});
+
+test("restarts a service on a single node only when a mounted file has changed", async () => {
+  // An absolute source gives the spec that older versions deployed.
+  mount(`${directory}/a:/a:ro`, `${directory}/db:/db`, `${directory}/db:/view:ro`);
+  write({ a: "one", "db/a": "one" });
+  await deploy();
+  mount("./a:/a:ro", "./db:/db", "./db:/view:ro");
+  const restarts = async (files: Files): Promise<boolean> => {
+    const before = getContainer();
+    write(files);
+    await deploy();
+    return !isDeepStrictEqual(getContainer(), before);
+  };
+  for (const files of [{}, { a: "one" }, { "db/a": "two" }]) expect(await restarts(files)).toBe(false);
+  for (const a of ["two", "one"]) expect([await restarts({ a }), await restarts({})]).toEqual([true, false]);
+  addNode();
+  expect(await restarts({})).toBe(false);
+});
+
+test("reports all necessary edits at once, and moves the reader of a data directory to the writer's volume", async () => {
+  addNode();
+  const services = {
+    a: { image: "a", cpu_shares: 1, volumes: ["./db:/db"] },
+    b: { image: "a", volumes: ["./db:/db"], stop_signal: "SIGNONE" },
+    c: { image: "a", volumes: ["./db:/view:ro"] },
+  };
+  write({ "compose.yml": JSON.stringify({ services }), "db/.gitkeep": "" });
+  const { exitCode, stderr } = await tryDeploy();
+  expect(exitCode).toBe(1);
+  expect(stderr.trim().split("\n")).toEqual(
+    ["cpu_shares", '"db:/db"', '"db:/view:ro"', "SIGNONE"].map((text) => expect.stringContaining(text)),
+  );
 });
 
 test("suggests creating a missing path on a single node", async () => {

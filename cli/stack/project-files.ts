@@ -1,6 +1,7 @@
+import { createHash, scryptSync } from "node:crypto";
 import { readdirSync, realpathSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import type { ProjectFile, ProjectFiles } from "../../client/compose/convert/uploads.ts";
+import { type ProjectFile, type ProjectFiles, UploadError } from "../../client/compose/convert/uploads.ts";
 import { CliError } from "../../client/error.ts";
 import { readFileLimited } from "../read-limited.ts";
 
@@ -11,7 +12,14 @@ const maxDirectories = 1_000;
 
 /** Gives access to the bind mount sources of the project in `directory`. */
 export function openProjectFiles(directory: string): ProjectFiles {
-  return { directory, open: (source) => new MountSource(directory, source).open() };
+  return { directory, open: (source) => new MountSource(directory, source).open(), digest: digestFiles };
+}
+
+/** A file may hold only a password, so the digest is slow to guess. */
+function digestFiles(files: readonly ProjectFile[]): string {
+  const hash = createHash("sha256");
+  for (const { size, read } of files) hash.update(`${size}:`).update(read());
+  return scryptSync(hash.digest(), files.map(({ path }) => path).join("\0"), 8).toString("hex");
 }
 
 class MountSource {
@@ -64,6 +72,7 @@ class MountSource {
       return operation();
     } catch (error) {
       if (!(error instanceof Error && "code" in error)) throw error;
+      if (error.code === "ENOENT" && path === this.#source) throw new UploadError("missing", "does not exist");
       throw this.#createError(path, error.code === "ENOENT" ? "does not exist" : `cannot be read (${error.code})`);
     }
   }

@@ -27,12 +27,28 @@ export interface LoadContext {
   readonly skipInterpolation?: boolean;
   /** True if the text was pasted, in which case `directory` is not a real path. */
   readonly isPasted?: boolean;
+  /** The format of each `env_file` that has no format of its own. */
+  readonly envFileFormat?: "compose" | "raw" | undefined;
+}
+
+/** The parts of a formatted error or warning. */
+interface Finding {
+  readonly location: SourceLocation;
+  readonly message: string;
 }
 
 /** The errors, warnings and source locations collected while loading all files. */
 export interface Diagnostics {
   readonly errors: string[];
   readonly warnings: string[];
+  /** The errors and warnings that have a location, keyed by their text. */
+  readonly findings: Map<string, Finding>;
+  /** The settings that a stack can do without. Each `message` is the name of a setting. */
+  readonly harmless: Finding[];
+  /** The paths of misplaced or misspelled `x-skein` keys. */
+  readonly strayKeys: Path[];
+  /** The names of the services that each service extends directly, in any file. */
+  readonly bases: Map<string, Set<string>>;
   readonly budget: ParseBudget;
   /**
    * The source locations of list items and mapping values, keyed by the parsed object. Lookups still work after files
@@ -44,7 +60,17 @@ export interface Diagnostics {
 }
 
 export function createDiagnostics(): Diagnostics {
-  return { errors: [], warnings: [], budget: createParseBudget(), origins: new WeakMap(), files: [] };
+  return {
+    errors: [],
+    warnings: [],
+    findings: new Map(),
+    harmless: [],
+    strayKeys: [],
+    bases: new Map(),
+    budget: createParseBudget(),
+    origins: new WeakMap(),
+    files: [],
+  };
 }
 
 /** Limits the number of messages, because finding the line for each message is slow. */
@@ -63,6 +89,8 @@ export interface SourceFile extends LoadContext, Diagnostics {
    * the path that was found.
    */
   readonly locate: (path: Path) => { readonly line: number; readonly column: number; readonly depth: number };
+  /** Whether the value at the path is or contains a YAML anchor. */
+  readonly hasAnchor?: (path: Path) => boolean;
   /** Receives the keys or enum values allowed at a path, for editor completion. */
   readonly onChoice?: (path: Path, kind: "key" | "value", choices: readonly string[]) => void;
 }
@@ -106,12 +134,17 @@ export function addError(location: SourceLocation, message: string): void {
 
 /** Stops parsing this value with an error such as `compose.yml:9:5 services.web.portz: unknown key`. */
 export function fail(location: SourceLocation, message: string): never {
-  throw new ComposeError(formatMessage(location, message));
+  throw new ComposeError(recordFinding(location, message));
 }
 
 /** Records a warning about a setting that has no effect or an unexpected effect. */
 export function warn(location: SourceLocation, message: string): void {
-  if (location.source.warnings.length < maxMessages) location.source.warnings.push(formatMessage(location, message));
+  if (location.source.warnings.length < maxMessages) location.source.warnings.push(recordFinding(location, message));
+}
+
+/** Records a setting whose omission needs no attention. All such settings share one line of output. */
+export function noteHarmless(location: SourceLocation, setting: string): undefined {
+  location.source.harmless.push({ location, message: setting });
 }
 
 /** Runs `read`. On failure, records the error and returns undefined. */
@@ -124,7 +157,7 @@ export function attempt<Value>(location: SourceLocation, read: () => Value): Val
   } catch (error) {
     if (error instanceof ParseLimitError) throw error;
     if (error instanceof ComposeError) location.source.errors.push(error.message);
-    else if (error instanceof CliError) location.source.errors.push(formatMessage(location, error.message));
+    else if (error instanceof CliError) location.source.errors.push(recordFinding(location, error.message));
     else throw error;
     return undefined;
   }
@@ -136,8 +169,10 @@ export function formatLocation({ source, path }: SourceLocation): string {
   return `${source.file}:${line}:${column}`;
 }
 
-function formatMessage(location: SourceLocation, message: string): string {
-  return `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, maxMessageLength)}`;
+function recordFinding(location: SourceLocation, message: string): string {
+  const text = `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, maxMessageLength)}`;
+  location.source.findings.set(text, { location, message });
+  return text;
 }
 
 /** Formats a path as `services.web.ports[0]`. An empty path refers to the whole file. */

@@ -10,6 +10,7 @@ import type { Network } from "../../model/network/network.ts";
 import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { listContainerAliases } from "../../model/service/container-name.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type {
@@ -99,7 +100,11 @@ export function buildEndpointItem(view: View, networkId: NetworkId, task: Task):
 export function buildServiceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
   const network = getNetworks(getServingService(service)).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
-  const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
+  const aliases = [
+    ...(network.Aliases ?? []),
+    ...listContainerAliases(getServingService(service).spec.Labels, view.network(networkId)?.spec.Labels),
+  ];
+  const names = [...new Set([service.spec.Name, ...aliases].map((name) => name.toLowerCase()))];
   const stack = service.spec.Labels[stackLabel];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
   const tasks = [...view.tasksOfService(service.id)];

@@ -6,3 +6,19 @@ export const uploadLabel = "skein.upload-of";
  * managers of older versions reject unknown `skein.` labels.
  */
 export const dependsOnLabel = "com.docker.compose.depends_on";
+
+/**
+ * Service label: the `container_name`, which is a DNS alias on the networks of the service's stack. An alias in the task
+ * template would restart the services that older versions have deployed.
+ */
+export const containerNameLabel = "compose.container-name";
+
+/** Service and container label: a digest of the project files that the service mounts from its node. */
+export const mountedFilesLabel = "compose.mounted-files";
+
+/** The labels that the first deploy after an upgrade may add to a service whose compose file is unchanged. */
+export const recordedLabels: readonly string[] = [dependsOnLabel, containerNameLabel, mountedFilesLabel];
+
+export function isContainerName(name: string): boolean {
+  return /^[a-z0-9][\w.-]{0,252}$/i.test(name);
+}

@@ -90,7 +90,7 @@ function checkTmpfsMount({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Moun
   return problem && `TmpfsOptions.Options contains ${JSON.stringify(problem)}, which is not a tmpfs mount option`;
 }
 
-function isTmpfsOption([name = "", value, ...more]: readonly string[]): boolean {
+export function isTmpfsOption([name = "", value, ...more]: readonly string[]): boolean {
   if (more.length > 0) return false;
   return value === undefined ? tmpfsFlagPattern.test(name) : tmpfsValuePatterns.get(name)?.test(value) === true;
 }

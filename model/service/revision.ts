@@ -3,7 +3,7 @@ import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
 import { getUpdateFailure, withRegistryBoundAuth } from "../compat/services.ts";
 import { parseAutoscale, withReplicas } from "../labels/features/autoscaling.ts";
-import { dependsOnLabel } from "../labels/stack.ts";
+import { recordedLabels } from "../labels/stack.ts";
 import { isStopped, keepRunning, withStoppedLabel } from "../labels/stopped.ts";
 import { getRequestedService } from "../release/hold.ts";
 import { recordRollback } from "./follow.ts";
@@ -139,16 +139,16 @@ function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
 
 /**
  * Removes the parts of a spec that can change without creating a new revision: the restart counter, the stopped label,
- * the `depends_on` label, and the replica count of an autoscaled service.
+ * the recorded labels, and the replica count of an autoscaled service.
  */
 function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
   const normalizedSpec = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
   return withStoppedLabel(withoutRestartAndOrder(normalizedSpec), false);
 }
 
-/** The first deploy after an upgrade adds the `depends_on` label, which must not become the change to roll back. */
+/** The first deploy after an upgrade adds the recorded labels, which must not become the change to roll back. */
 function withoutRestartAndOrder(spec: ServiceSpec): ServiceSpec {
-  const { [dependsOnLabel]: _, ...Labels } = { ...spec.Labels };
+  const Labels = omit({ ...spec.Labels }, recordedLabels);
   return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
 }
 

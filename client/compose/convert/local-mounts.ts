@@ -1,11 +1,15 @@
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { CliError } from "../../error.ts";
+import { compareStrings } from "../../text/strings.ts";
 import type { LoadResult } from "../load/loader.ts";
+import { listWarnings } from "../report.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import type { Volume } from "../schema/volume.ts";
 import { addError, findLocation, type SourceLocation, warn } from "../source-location.ts";
-import { DataFileError, type ProjectFiles, planUpload, type Upload, WritableDirectoryError } from "./uploads.ts";
+import { formatFixes, selectFixes } from "./mount-advice.ts";
+import { withMountedFilesDigest } from "./mounted-files.ts";
+import { type ProjectFiles, planUpload, type Upload } from "./uploads.ts";
 
 /* Decides what happens to each local mount: a bind mount whose source is a path on the client, such as ./nginx.conf. */
 
@@ -35,46 +39,59 @@ export function listLocalMounts({ services = {} }: Compose): readonly Volume[] {
 /** Replaces local mounts with configs. Records an error for `checkStack` if a mount can be neither kept nor uploaded. */
 export function convertLocalMounts(loaded: LoadResult, options: LocalMountOptions): LoadResult {
   const { compose, diagnostics } = loaded;
-  if (listLocalMounts(compose).length === 0) return loaded;
+  const mounts = Object.entries(compose.services ?? {}).flatMap(([key, service]) =>
+    listLocalMounts({ services: { service } }).map((volume): LocalMount => {
+      const location = findLocation(diagnostics.files, ["services", key, "volumes"], volume);
+      return { compose, key, volume, location, upload: tryPlanUpload(volume, service, options) };
+    }),
+  );
+  if (mounts.length === 0) return loaded;
+  const errorCount = diagnostics.errors.length;
+  const outcomes = mounts.map((mount) => ({ ...mount, outcome: decideMount(mount, options) }));
+  reportOutcomes(outcomes, options.state, diagnostics.errors.length > errorCount);
   const configs: Record<string, FileObject> = { ...compose.configs };
-  const uploadedSources = new Map<string, SourceLocation>();
   const services = Object.entries(compose.services ?? {}).map(([key, service]): [string, Service] => {
+    const own = outcomes.filter((mount) => mount.key === key);
     const references = [...(service.configs ?? [])];
     const volumes = (service.volumes ?? []).flatMap((volume) => {
-      if (volume.localSource === undefined) return [volume];
-      const location = findLocation(diagnostics.files, ["services", key, "volumes"], volume);
-      const upload = convertMount({ compose, key, service, volume, location }, options);
-      if (upload !== undefined) uploadedSources.set(volume.localSource, location);
-      Object.assign(configs, upload?.configs);
-      references.push(...(upload?.references ?? []));
-      return upload?.volumes ?? [volume];
+      const outcome = own.find((mount) => mount.volume === volume)?.outcome;
+      if (outcome === undefined || outcome instanceof CliError) return [volume];
+      Object.assign(configs, outcome.configs);
+      references.push(...outcome.references);
+      return outcome.volumes;
     });
-    return [key, { ...service, volumes, configs: references }];
+    const converted = { ...service, volumes, configs: references };
+    const kept = own.filter(({ outcome }) => outcome === undefined);
+    if (kept.length === 0) return [key, converted];
+    return [key, withMountedFilesDigest(converted, digestMounts(kept, mounts, options), findSpec(key, options))];
   });
-  // A user who fixes a refused mount should not also move the mounts that work to the nodes.
-  if (diagnostics.errors.length > 0)
-    for (const [source, location] of uploadedSources) warn(location, `${source} needs no change: it will be uploaded`);
   return {
     ...loaded,
     compose: { ...compose, services: Object.fromEntries(services), configs },
-    warnings: [...new Set([...loaded.warnings, ...diagnostics.warnings])],
+    warnings: listWarnings(diagnostics),
   };
 }
 
 interface LocalMount {
   readonly compose: Compose;
   readonly key: string;
-  readonly service: Service;
+  readonly upload: Upload | CliError;
   readonly volume: Volume;
   readonly location: SourceLocation;
 }
 
-/** Returns undefined if the bind mount stays in the service. */
-function convertMount(mount: LocalMount, options: LocalMountOptions): Upload | undefined {
-  const { volume, location } = mount;
+/** An upload, the reason why the mount is refused, or undefined if the bind mount stays in the service. */
+type Outcome = Upload | CliError | undefined;
+
+function findSpec(key: string, { stack, state }: LocalMountOptions): ServiceSpec | undefined {
+  return state?.specs.find(({ Name }) => Name === `${stack}_${key}`);
+}
+
+function decideMount(mount: LocalMount, options: LocalMountOptions): Outcome {
+  const { volume, location, upload } = mount;
   const { source = "", localSource } = volume;
   const { stack, state } = options;
-  const spec = state?.specs.find(({ Name }) => Name === `${stack}_${mount.key}`);
+  const spec = findSpec(mount.key, options);
   const deployedSource = spec && findDeployedSource(spec, volume, state);
   if (deployedSource === source) {
     const reason = `${localSource} is not uploaded, because the service already mounts ${source} from its node`;
@@ -82,25 +99,63 @@ function convertMount(mount: LocalMount, options: LocalMountOptions): Upload | u
     if (state?.nodePaths?.has(source) !== true) warn(location, `${reason}: write that path to confirm this`);
     return undefined;
   }
-  const upload = tryPlanUpload(mount, options);
   const wasUploaded = !(upload instanceof CliError) && spec !== undefined && usesUpload(spec, upload, stack);
   if (state?.nodePaths?.has(source) === true && !wasUploaded) return undefined;
-  if (deployedSource !== undefined && volume.read_only !== true) {
-    const reason = `the service mounts ${deployedSource} from its node, which may hold data`;
-    addError(location, `${reason}: replace ${localSource} with that path to keep the mount`);
-  } else if (upload instanceof CliError) {
-    (state === undefined ? warn : addError)(
-      location,
-      `${localSource} ${upload.message}, and the nodes cannot mount it. ${formatFixes(mount, upload, state)}`,
-    );
-  } else {
-    for (const warning of upload.warnings) warn(location, warning);
-    return upload;
-  }
+  if (deployedSource === undefined || volume.read_only === true) return upload;
+  const reason = `the service mounts ${deployedSource} from its node, which may hold data`;
+  addError(location, `${reason}: replace ${localSource} with that path to keep the mount`);
   return undefined;
 }
 
-function tryPlanUpload({ volume, service }: LocalMount, { stack, project }: LocalMountOptions): Upload | CliError {
+function reportOutcomes(
+  mounts: readonly (LocalMount & { readonly outcome: Outcome })[],
+  state: MountState | undefined,
+  hasErrors: boolean,
+): void {
+  const refuse = state === undefined ? warn : addError;
+  const isSingleNode = state?.nodePaths !== undefined;
+  // A mount that only reads a data directory must move to the same volume as the mount that writes to it.
+  const dataSources = new Set(
+    mounts.flatMap(({ volume, outcome }) =>
+      outcome instanceof CliError && selectFixes(volume, outcome)[0] === "volume" ? [volume.source] : [],
+    ),
+  );
+  const isRefused = hasErrors || (state !== undefined && mounts.some(({ outcome }) => outcome instanceof CliError));
+  for (const { compose, volume, location, outcome } of mounts) {
+    if (outcome === undefined) continue;
+    const { localSource } = volume;
+    if (volume.read_only === true && dataSources.has(volume.source)) {
+      const fixes = formatFixes(["volume", "node path"], volume, compose, isSingleNode);
+      refuse(location, `${localSource} is written through another mount. ${fixes}`);
+    } else if (outcome instanceof CliError) {
+      const fixes = formatFixes(selectFixes(volume, outcome), volume, compose, isSingleNode);
+      refuse(location, `${localSource} ${outcome.message}, and the nodes cannot mount it. ${fixes}`);
+    } else {
+      for (const warning of outcome.warnings) warn(location, warning);
+      // A user who fixes a refused mount should not also move the mounts that work to the nodes.
+      if (isRefused && outcome.warnings.length === 0)
+        warn(location, `${localSource} needs no change: it will be uploaded`);
+    }
+  }
+}
+
+/** Covers the files that a larger cluster would receive as uploads, except for files in a writable directory. */
+function digestMounts(
+  kept: readonly LocalMount[],
+  all: readonly LocalMount[],
+  { project, state }: LocalMountOptions,
+): string | undefined {
+  const isData = (path: string): boolean =>
+    all.some(({ volume }) => volume.read_only !== true && path.startsWith(`${volume.source}/`));
+  const files = kept
+    .filter(({ volume }) => state?.nodePaths?.has(volume.source ?? ""))
+    .flatMap(({ upload }) => (upload instanceof CliError ? [] : upload.files))
+    .filter(({ path }) => !isData(path))
+    .sort((left, right) => compareStrings(left.path, right.path));
+  return files.length === 0 ? undefined : project.digest?.(files);
+}
+
+function tryPlanUpload(volume: Volume, service: Service, { stack, project }: LocalMountOptions): Upload | CliError {
   try {
     return planUpload(volume, { stack, service, project });
   } catch (error) {
@@ -120,28 +175,4 @@ function findDeployedSource(spec: ServiceSpec, { target }: Volume, state: MountS
 function usesUpload(spec: ServiceSpec, { configs }: Upload, stack: string): boolean {
   const names = (spec.TaskTemplate.ContainerSpec.Configs ?? []).map(({ ConfigName }) => ConfigName);
   return Object.keys(configs).some((key) => names.some((name) => name.startsWith(`${stack}_${key}`)));
-}
-
-function formatFixes(mount: LocalMount, error: CliError, state: MountState | undefined): string {
-  const { source, localSource, target, read_only: isReadOnly } = mount.volume;
-  const name = suggestVolumeName(mount);
-  const fixes = [
-    isReadOnly === true || error instanceof DataFileError
-      ? "To store data, mount a named volume on a directory"
-      : `To store data, write "${name}:${target}" and add "${name}:" to the top-level volumes (the volume starts empty)`,
-    error instanceof WritableDirectoryError
-      ? `To upload it read-only, write "${localSource}:${target}:ro"`
-      : "To upload files, mount a small file or directory of the project with :ro",
-    state?.nodePaths === undefined
-      ? `To use a path that exists on the nodes, write "/absolute/path:${target}${isReadOnly === true ? ":ro" : ""}"`
-      : `To keep the bind mount, create ${source} on the node`,
-  ];
-  return fixes.join(". ");
-}
-
-/** The name comes from the whole source, so that only the mounts that shared a directory will share a volume. */
-function suggestVolumeName({ volume, compose }: LocalMount): string {
-  let name = volume.localSource?.match(/[a-z\d]+/gi)?.join("-") ?? "project";
-  while (Object.hasOwn(compose.volumes ?? {}, name)) name += "-data";
-  return name;
 }

@@ -28,9 +28,15 @@ interface MountInput {
 
 function toMountOptions(input: MountInput): Partial<Mount> {
   const { volume } = input;
-  if (volume.type === "tmpfs" && volume.tmpfs !== undefined) {
-    const { size, mode } = volume.tmpfs;
-    return { TmpfsOptions: omitEmpty<NonNullable<Mount["TmpfsOptions"]>>({ SizeBytes: size, Mode: mode }) };
+  if (volume.type === "tmpfs" && (volume.tmpfs ?? volume.tmpfsOptions) !== undefined) {
+    const { size, mode } = volume.tmpfs ?? {};
+    return {
+      TmpfsOptions: omitEmpty<NonNullable<Mount["TmpfsOptions"]>>({
+        SizeBytes: size,
+        Mode: mode,
+        Options: volume.tmpfsOptions,
+      }),
+    };
   }
   if (volume.type === "bind") return volume.bind === undefined ? {} : { BindOptions: toBindOptions(volume.bind) };
   return volume.type === "volume" ? toNamedVolumeOptions(input) : {};

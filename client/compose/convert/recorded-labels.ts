@@ -1,6 +1,6 @@
 import { omit } from "../../../base/collections.ts";
 import type { Service } from "../../../model/api/responses.ts";
-import { dependsOnLabel, uploadLabel } from "../../../model/labels/stack.ts";
+import { dependsOnLabel, recordedLabels, uploadLabel } from "../../../model/labels/stack.ts";
 
 /* Reads the labels in which a deploy records the parts of a compose file that the cluster does not store. */
 
@@ -18,11 +18,11 @@ export function getDependencyKeys(labels: Labels): readonly string[] {
 
 /**
  * Returns the labels for an update of `service`. Services from an older version or from `docker stack deploy` lack the
- * label for `depends_on`. That label is omitted if adding it would run a job again, or replace an update in progress.
+ * recorded labels. Such a label is omitted if adding it would run a job again, or replace an update in progress.
  */
 export function getLabelsForUpdate({ Spec, JobStatus, UpdateStatus }: Service, labels: Labels): Labels {
-  if (Spec.Labels[dependsOnLabel] !== undefined) return labels;
+  const added = recordedLabels.filter((label) => Spec.Labels[label] === undefined);
   const isUnscheduledJob = JobStatus !== undefined && Spec.Labels["skein.schedule"] === undefined;
   const isUpdating = UpdateStatus !== undefined && !UpdateStatus.State.endsWith("completed");
-  return isUnscheduledJob || isUpdating ? omit(labels, [dependsOnLabel]) : labels;
+  return isUnscheduledJob || isUpdating ? omit(labels, added) : labels;
 }

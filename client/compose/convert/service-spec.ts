@@ -1,4 +1,4 @@
-import { dependsOnLabel } from "../../../model/labels/stack.ts";
+import { containerNameLabel, dependsOnLabel } from "../../../model/labels/stack.ts";
 import { releaseLabels } from "../../../model/release/release-command.ts";
 import {
   type ConfigReference,
@@ -51,7 +51,7 @@ export function getRequestedFiles(stack: string, service: Service, compose: Comp
 }
 
 /**
- * Builds the same service spec as docker stack deploy. `key` is the service's name in the file. The stack must already
+ * Builds the spec of a service. `key` is the service's name in the file. The stack must already
  * have passed `checkStack`.
  */
 export function toServiceSpec(stack: string, key: string, compose: Compose, references: FileReferences): ServiceSpec {
@@ -71,6 +71,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
     Labels: {
       ...toPullPolicyLabels(service.pull_policy),
       ...optionalField(dependsOnLabel, listRecordedDependencies(key, compose.services ?? {}).join(",") || undefined),
+      ...optionalField(containerNameLabel, service.container_name === key ? undefined : service.container_name),
       ...getAddressLabels(service.ports),
       ...toReleaseDependencies(service, { ...toSkeinLabels(skeinKeys), ...deploy.labels }),
       ...toSkeinLabels(skeinKeys),
@@ -100,7 +101,7 @@ function toContainerSpec(stack: string, service: Service, compose: Compose, refe
     ...omitEmpty<ContainerSpec>({
       Image: service.image ?? "",
       Labels: { ...getHostAccessLabels(service), ...withStackLabel(stack, service.labels) },
-      Command: service.entrypoint ?? undefined,
+      Command: toEntrypoint(service),
       Args: service.command ?? undefined,
       Hostname: service.hostname,
       Env: toEnvironment(service),
@@ -129,6 +130,11 @@ function toContainerSpec(stack: string, service: Service, compose: Compose, refe
     ...optionalField("Init", service.init),
     ...optionalField("StopGracePeriod", toNanos(service.stop_grace_period)),
   };
+}
+
+/** The engine clears the image's entrypoint for [""], and then requires a command. */
+function toEntrypoint({ entrypoint, command }: Service): readonly string[] | undefined {
+  return entrypoint?.length === 0 && (command ?? []).length > 0 ? [""] : (entrypoint ?? undefined);
 }
 
 function toEnvironment(service: Service): readonly string[] {
@@ -200,7 +206,8 @@ function toRestartPolicy(service: Service, deploy: Deploy): RestartPolicy | unde
   }
   const { key: name, value: attempts } = cut(service.restart ?? "", ":");
   const max = attempts === undefined || attempts === "0" ? {} : { MaxAttempts: Number(attempts) };
-  if (name === "" || name === "no") return undefined;
+  if (name === "") return undefined;
+  if (name === "no") return { Condition: "none" };
   return { Condition: name === "on-failure" ? name : "any", ...max };
 }
 

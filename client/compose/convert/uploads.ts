@@ -25,6 +25,8 @@ export interface ProjectFiles {
   readonly directory: string;
   /** Returns a file, or a directory with a lazy recursive list of its files. */
   readonly open: (path: string) => ProjectFile | { readonly files: Iterable<ProjectFile> };
+  /** Returns a digest of the files' paths and contents, which may be shown to users who cannot read the files. */
+  readonly digest?: (files: readonly ProjectFile[]) => string;
 }
 
 /** The replacement of one bind mount. */
@@ -35,13 +37,19 @@ export interface Upload {
   /** For a directory, an empty tmpfs that hides the image's files as the bind mount would. */
   readonly volumes: readonly Volume[];
   readonly warnings: readonly string[];
+  readonly files: readonly ProjectFile[];
 }
 
-/** An error for a directory that could be uploaded if it were mounted read-only. */
-export class WritableDirectoryError extends CliError {}
+/** The likely purpose of a source that cannot be uploaded. It selects the advice. */
+export type SourceKind = "settings directory" | "data directory" | "data file" | "large file" | "missing";
 
-/** An error for a file that the application will write to. */
-export class DataFileError extends CliError {}
+export class UploadError extends CliError {
+  readonly kind: SourceKind;
+  constructor(kind: SourceKind, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
 
 interface UploadContext {
   readonly stack: string;
@@ -58,7 +66,11 @@ export function planUpload(volume: Volume, context: UploadContext): Upload {
   const target = resolve("/", volume.target ?? "");
   const found = context.project.open(source);
   if (!("files" in found)) return planFile(found, { target, isReadOnly }, context);
-  if (!isReadOnly) throw new WritableDirectoryError("is a writable directory");
+  if (!isReadOnly) {
+    // Never suggest uploading the whole project, which includes its .env file.
+    const isSettings = source !== context.project.directory && holdsSettings(found.files);
+    throw new UploadError(isSettings ? "settings directory" : "data directory", "is a writable directory");
+  }
   const hiddenPaths = listMountTargets(context.service).filter((other) => other.startsWith(`${target}/`));
   const files = collectFiles(found.files)
     .map((file) => ({ file, bytes: file.read(), target: resolve(target, relative(source, file.path)) }))
@@ -77,15 +89,29 @@ function planFile(
   context: UploadContext,
 ): Upload {
   if (file.size >= limits.configBytesMax)
-    throw new CliError(`is too large to upload (${file.size} bytes, limit ${limits.configBytesMax - 1})`);
+    throw new UploadError(
+      "large file",
+      `is too large to upload (${file.size} bytes, limit ${limits.configBytesMax - 1})`,
+    );
   const bytes = file.read();
   const upload = toUpload([{ file, bytes, target }], context);
   if (isReadOnly) return upload;
   // Applications write to such files: a database, or a state file that the user has created with `touch`.
-  if (bytes.length === 0) throw new DataFileError("is an empty writable file");
-  if (bytes.includes(0)) throw new DataFileError("is a writable binary file");
+  if (bytes.length === 0) throw new UploadError("data file", "is an empty writable file");
+  if (bytes.includes(0)) throw new UploadError("data file", "is a writable binary file");
   const warning = `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this`;
   return { ...upload, warnings: [warning, ...upload.warnings] };
+}
+
+/** Whether the directory could be uploaded, and has mostly text files other than placeholders such as .gitkeep. */
+function holdsSettings(files: Iterable<ProjectFile>): boolean {
+  try {
+    const visible = collectFiles(files).filter(({ path, size }) => size > 0 && !/\/(\.|README)[^/]*$/.test(path));
+    return visible.filter((file) => !file.read().includes(0)).length > visible.length / 2;
+  } catch (error) {
+    if (error instanceof CliError) return false;
+    throw error;
+  }
 }
 
 /** Stops at the limits, so that a huge directory is never listed completely. */
@@ -133,6 +159,7 @@ function toUpload(files: readonly TargetedFile[], context: UploadContext): Uploa
       mode: file.isExecutable ? 0o555 : 0o444,
     })),
     volumes: [],
+    files: files.map(({ file }) => file),
     warnings: items.flatMap(({ bytes, path }) => listContentWarnings(path, new TextDecoder().decode(bytes))),
   };
 }

@@ -3,7 +3,7 @@ import { findClaimConflict, listHostClaims } from "../../../model/http/claims.ts
 import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import { findAuthRoute } from "../../../model/http/route-options.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
-import { splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
+import { isRemovableOption, splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
 import { addError, type Path, type SourceLocation } from "../source-location.ts";
 import { parseRouteReference } from "./route-references.ts";
 import { toServiceSpec } from "./service-spec.ts";
@@ -44,7 +44,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: SourceLo
         ...(needsAuth && forwardAuth),
         [`skein.${key}`]: value,
       });
-    if (error !== undefined) addError(locateKey(key, locate), error);
+    if (error !== undefined) addError(locateKey(key, locate), error + suggestOff(key, value));
   }
   for (const name of names) {
     const location = locateKey(name === "" ? "http" : `http.${name}`, locate);
@@ -107,6 +107,10 @@ function locateLabel(
   return compose.services?.[key]?.deploy?.labels?.[label] === undefined
     ? locateKey(label.slice("skein.".length), locateInService)
     : locateInService(["deploy", "labels", label]);
+}
+
+function suggestOff(key: string, value: string): string {
+  return value === "" && isRemovableOption(key) ? '. To deploy the route without this option, set it to "off"' : "";
 }
 
 function findReferenceError(key: string, value: string, compose: Compose): string | undefined {

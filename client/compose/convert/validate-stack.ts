@@ -57,10 +57,14 @@ export function checkStack(loaded: LoadResult, name: string, readData: FileDataR
     data.set(path, content);
     return content;
   };
-  for (const key of Object.keys(compose.services ?? {})) checkService(key, stack);
+  for (const key of Object.keys(compose.services ?? {})) {
+    const errorCount = diagnostics.errors.length;
+    checkService(key, stack);
+    // The managers' validators would repeat an error in other words.
+    if (diagnostics.errors.length === errorCount) checkSpec(key, stack);
+  }
   for (const kind of ["secret", "config"] as const) checkFiles(kind, stack, read);
   throwIfErrors(diagnostics);
-  for (const key of Object.keys(compose.services ?? {})) checkSpec(key, stack);
   checkRouteConflicts(name, compose, stack.locate);
   checkAuthRoutes(name, compose, stack.locate);
   const plan = planStack(name, compose, read);

@@ -32,7 +32,7 @@ export function serializeCompose(compose: Compose, hasVariables: boolean, direct
 }
 
 function serializeService(
-  { tmpfs, security_opt: security, gpus, deploy, ...service }: Service,
+  { tmpfs, security_opt: security, gpus, deploy, expose: _, ...service }: Service,
   directory: string,
 ): object {
   return {

@@ -19,6 +19,7 @@ import { withTag } from "../../text/image.ts";
 import { cut } from "../../text/strings.ts";
 import { imageLabel, namespaceLabel } from "../convert/stack-plan.ts";
 import { serializeSecurityOptions } from "../schema/security.ts";
+import { serializeTmpfs } from "../schema/tmpfs.ts";
 import { exportRoutes } from "./routes.ts";
 
 /** Collects the top-level declarations that an exported service needs. */
@@ -86,7 +87,8 @@ function exportContainer(container: Omit<ContainerSpec, "Image">, file: Declarat
     entrypoint: Command,
     command: Args,
     environment: Object.fromEntries(variables.map(({ key, value }) => [key, value ?? null])),
-    volumes: Mounts?.map((mount) => exportVolume(mount, file)),
+    volumes: Mounts?.filter((mount) => !hasTmpfsOptions(mount)).map((mount) => exportVolume(mount, file)),
+    tmpfs: Mounts?.filter(hasTmpfsOptions).flatMap(exportTmpfs),
     secrets: Secrets?.map(({ SecretName, File }) => exportFileReference(file.declare("secrets", SecretName), File)),
     configs: Configs?.map(({ ConfigName, File }) => exportFileReference(file.declare("configs", ConfigName), File)),
     healthcheck: exportHealthcheck(Healthcheck),
@@ -156,6 +158,17 @@ function exportPort(
   const protocol = omitDefault(Protocol, "tcp");
   if (PublishMode === "host") return { target: TargetPort, published, protocol, mode: "host" };
   return `${published === undefined ? "" : `${published}:`}${TargetPort}${protocol === undefined ? "" : `/${protocol}`}`;
+}
+
+/** Only the `tmpfs` key accepts mount options. Its syntax has no room for a colon in the target. */
+function hasTmpfsOptions({ Target, TmpfsOptions }: Mount): boolean {
+  return (TmpfsOptions?.Options ?? []).length > 0 && /^\/[^:]*$/.test(Target);
+}
+
+function exportTmpfs({ Target: target, ReadOnly, TmpfsOptions = {} }: Mount): readonly string[] {
+  const { SizeBytes: size, Mode: mode, Options = [] } = TmpfsOptions;
+  const tmpfs = { ...(size !== undefined && { size }), ...(mode !== undefined && { mode }) };
+  return serializeTmpfs([{ target, tmpfs, tmpfsOptions: ReadOnly === true ? [["ro"], ...Options] : Options }]);
 }
 
 function exportVolume(mount: Mount, file: Declarations): unknown {

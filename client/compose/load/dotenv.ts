@@ -1,5 +1,5 @@
 import { CliError } from "../../error.ts";
-import type { Variables } from "../source-location.ts";
+import type { LoadContext, Variables } from "../source-location.ts";
 import { expandVariables } from "./interpolate.ts";
 import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 
@@ -20,11 +20,22 @@ export function parseDotenv(
     variables,
     warnings,
     budget,
-  }: { readonly variables: Variables; readonly warnings: string[]; readonly budget: ParseBudget },
+    envFileFormat,
+  }: Pick<LoadContext, "envFileFormat"> & {
+    readonly variables: Variables;
+    readonly warnings: string[];
+    readonly budget: ParseBudget;
+  },
+  earlier: Variables = {},
 ): Readonly<Record<string, string>> {
   const parsedVariables = new Map<string, string>();
-  const knownVariables: Record<string, string | undefined> = { ...variables };
+  const knownVariables: Record<string, string | undefined> = { ...earlier, ...variables };
   for (const { key, raw, quoted: quotedValue, position } of files.flatMap((file) => parseAssignments(file, budget))) {
+    if (raw === undefined) {
+      const inherited = Object.hasOwn(knownVariables, key) ? knownVariables[key] : undefined;
+      if (inherited !== undefined) parsedVariables.set(key, inherited);
+      continue;
+    }
     const report = {
       fail: (message: string) => failAt(position, message),
       warn: (message: string) => void warnings.push(`${position}: ${message} Use single quotes to keep a literal $.`),
@@ -36,7 +47,7 @@ export function parseDotenv(
     const value =
       quotedValue?.quote === "'"
         ? quotedValue.text
-        : expandVariables(escapeLiteralDollars(quotedValue, raw), knownVariables, report);
+        : expandVariables(escapeLiteralDollars(quotedValue, raw, envFileFormat === "compose"), knownVariables, report);
     parsedVariables.set(key, value);
     if (!Object.hasOwn(variables, key)) knownVariables[key] = value;
   }
@@ -57,8 +68,8 @@ interface QuotedValue {
 
 interface Assignment {
   readonly key: string;
-  /** The unparsed text after the separator, up to the end of the line. */
-  readonly raw: string;
+  /** The unparsed text after the separator, up to the end of the line. Absent if the line has only a name. */
+  readonly raw?: string;
   readonly quoted?: QuotedValue;
   readonly position: string;
 }
@@ -69,10 +80,14 @@ function parseAssignments({ name, text }: DotenvFile, budget: ParseBudget): read
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const parsedVariables: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
-    const [, key, rest = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:](.*)$/s.exec(lines[at] ?? "") ?? [];
+    const [, key, rest] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*(?:[=:](.*))?$/s.exec(lines[at] ?? "") ?? [];
     if (key === undefined) continue;
-    const raw = rest.trim();
     const position = `${name}:${at + 1} ${key}`;
+    if (rest === undefined) {
+      parsedVariables.push({ key, position });
+      continue;
+    }
+    const raw = rest.trim();
     const quotedValue = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
     if (quotedValue === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
     parsedVariables.push({ key, raw, position, ...(quotedValue === undefined ? {} : { quoted: quotedValue }) });
@@ -131,18 +146,24 @@ function failAt(position: string, message: string): never {
   throw new CliError(`${position}: ${message}`);
 }
 
-const escapeSequences: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
+const escapeSequences: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$", '"': '"', "\\": "\\" };
 
 /**
  * Prepares a value for interpolation by escaping each dollar sign that does not start a variable. Passwords may contain
  * such dollar signs.
  */
-function escapeLiteralDollars(quotedValue: QuotedValue | undefined, raw: string): string {
+function escapeLiteralDollars(quotedValue: QuotedValue | undefined, raw: string, keepsUnknownEscapes: boolean): string {
   const value =
-    quotedValue === undefined ? stripComment(raw).replace(/\\\$/g, () => "$$") : unescapeValue(quotedValue.text);
+    quotedValue === undefined
+      ? stripComment(raw).replace(/\\\$/g, () => "$$")
+      : unescapeValue(quotedValue.text, keepsUnknownEscapes);
   return value.replace(/\$\$|\$(?![A-Za-z_{])/g, () => "$$");
 }
 
-function unescapeValue(text: string): string {
-  return text.replace(/\\(.)/g, (_, letter: string) => escapeSequences[letter] ?? letter);
+/** Docker Compose keeps the backslash in "\q". That is not the default, because it would change deployed passwords. */
+function unescapeValue(text: string, keepsUnknownEscapes: boolean): string {
+  return text.replace(
+    /\\(.)/g,
+    (sequence, letter: string) => escapeSequences[letter] ?? (keepsUnknownEscapes ? sequence : letter),
+  );
 }

@@ -26,9 +26,9 @@ const maxChainLength = 100;
 const budgetPerCopiedLine = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
-export function resolveExtends(services: Services, file: ParsedFile): Services {
+export function resolveExtends(services: Services, file: ParsedFile, included: Services = {}): Services {
   const findService = (name: string): Service | undefined =>
-    Object.hasOwn(services, name) ? services[name] : undefined;
+    [services, included].find((candidates) => Object.hasOwn(candidates, name))?.[name];
   const origin: ExtendsSource = { file, find: findService, opened: new Map() };
   const entries = Object.entries(services).map(([name, service]) => {
     const resolved = attempt(getServiceLocation(name, origin), () => resolveService(service, name, origin, []));
@@ -45,6 +45,8 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   const chain = [...ancestors, describeService(name, origin)];
   const baseSource = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
   const baseName = base.service ?? fail(location, "service is required");
+  const { bases } = location.source;
+  bases.set(name, (bases.get(name) ?? new Set<string>()).add(baseName));
   if (chain.includes(describeService(baseName, baseSource))) {
     fail(
       location,

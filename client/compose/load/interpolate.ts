@@ -23,6 +23,12 @@ function warnAboutWorkingDirectory(text: string, location: SourceLocation): void
     warn(location, '$PWD is a path on this computer, but the nodes will mount it: write "." instead to upload files');
 }
 
+const unsetVariableText = "variable is not set. Defaulting to a blank string.";
+
+export function isUnsetVariableWarning(warning: string): boolean {
+  return warning.includes(unsetVariableText);
+}
+
 /** Receives interpolation errors and warnings. */
 interface InterpolationReporter {
   readonly fail: (message: string) => never;
@@ -125,7 +131,7 @@ function resolveVariable(
       if (isMissing) report.fail(`required variable ${name} is missing a value: ${expandOperand()}`);
       return value ?? "";
     default:
-      if (value === undefined) report.warn(`the "${name}" variable is not set. Defaulting to a blank string.`);
+      if (value === undefined) report.warn(`the "${name}" ${unsetVariableText}`);
       return value ?? "";
   }
 }

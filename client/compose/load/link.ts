@@ -79,7 +79,7 @@ function indexDnsNames(services: Services, links: readonly Alias[]): ReadonlyMap
   return owners;
 }
 
-function getNetworkKeys(service: Service): readonly string[] {
+export function getNetworkKeys(service: Service): readonly string[] {
   if (service.network_mode !== undefined) return [];
   const networkKeys = Object.keys(service.networks ?? {});
   return networkKeys.length === 0 ? ["default"] : networkKeys;

@@ -140,7 +140,7 @@ describe("files referenced by a service", () => {
 
   test("keeps quotes in env_file values and warns about them", () => {
     expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
-      "compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; set format: raw if this is intended",
+      'compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; add "x-env-file-format: compose" at the top level of the compose file, or set format: raw if this is intended',
     ]);
     expect(load([web("env_file: [{ path: a.env, format: raw }]")], {}, { readText }).warnings).toEqual([]);
   });
@@ -152,7 +152,6 @@ describe("files referenced by a service", () => {
 
 describe("warnings", () => {
   test.each([
-    ["develop: {}", "compose.yml:4:5 services.web.develop: ignored: only docker compose supports watching files"],
     ["depends_on: { db: { required: false, restart: true } }", "services.web.depends_on: restart: true is ignored"],
     [
       "security_opt: ['seccomp:own.json']",
@@ -160,10 +159,7 @@ describe("warnings", () => {
     ],
     ["network_mode: bridge", "services.web.network_mode: bridge is ignored, because it is limited to one node"],
     ["annotations: { a: b }", "services.web.annotations: ignored: not supported by services; use labels"],
-    ["container_name: x", "services.web.container_name: ignored"],
-    ["tmpfs: /run:noexec", "services.web.tmpfs: only the size and mode tmpfs options are supported; ignored: noexec"],
-    ["pull_policy: daily", 'services.web.pull_policy: "daily" is ignored'],
-    ["develop: { watch: [] }", "services.web.develop: ignored: only docker compose supports watching files"],
+    ["pull_policy: never", 'services.web.pull_policy: "never" is ignored'],
     ["networks: { default: { priority: 5 } }", "networks.default.priority: ignored"],
     ["networks: { default: { ipv4_address: 10.0.0.5 } }", "networks.default.ipv4_address: ignored"],
     [
@@ -181,7 +177,6 @@ describe("warnings", () => {
   test("warns about top-level keys", () => {
     expect(load(["version: '2.4'\nnetworks: { a: { enable_ipv4: false } }"]).warnings).toEqual([
       "compose.yml:2:18 networks.a.enable_ipv4: ignored: networks always have IPv4 addresses",
-      "compose.yml:1:1 version: ignored: the file is parsed according to the Compose Specification, not as version 2.4",
     ]);
   });
 

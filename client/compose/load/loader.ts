@@ -1,6 +1,7 @@
 import { CliError } from "../../error.ts";
 import { optionalField } from "../../text/strings.ts";
 import { resolve } from "../path.ts";
+import { listErrors, listNotes, listWarnings } from "../report.ts";
 import { withDefaultContext } from "../schema/build.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import {
@@ -8,7 +9,9 @@ import {
   convertCompletionDependenciesToJobs,
   dropAbsentDependencies,
 } from "../schema/depends-on.ts";
+import { isUnsupportedKeyError } from "../schema/keys.ts";
 import { selectPublishablePorts } from "../schema/port.ts";
+import { hasDisabledOptions, omitDisabledOptions } from "../schema/skein-keys.ts";
 import {
   createDiagnostics,
   type Diagnostics,
@@ -16,12 +19,16 @@ import {
   type LoadContext,
   type Path,
   type SourceLocation,
+  warn,
 } from "../source-location.ts";
-import { interpolate } from "./interpolate.ts";
+import { checkContainerNames } from "./container-name.ts";
+import { interpolate, isUnsetVariableWarning } from "./interpolate.ts";
 import { convertLinksToAliases } from "./link.ts";
-import { selectEnabledServices } from "./profile.ts";
+import { replaceDotsInNetworkKeys } from "./network-keys.ts";
+import { discardInactiveFindings, selectEnabledServices, withBases } from "./profile.ts";
 import { readProject } from "./project.ts";
 import { type ParsedFile, readYaml } from "./read-yaml.ts";
+import { omitUnavailableFiles } from "./unused-files.ts";
 
 export interface ComposeInput extends LoadContext {
   /**
@@ -33,6 +40,10 @@ export interface ComposeInput extends LoadContext {
   readonly stack?: string | undefined;
   /** The active profiles. If a service lists profiles, it is loaded only if one of its profiles is active. */
   readonly profiles?: readonly string[];
+  /** The warnings from reading the variables. */
+  readonly warnings?: readonly string[];
+  /** Leaves unsupported keys to `checkStack`, which reports them together with all other necessary edits. */
+  readonly defersUnsupportedKeys?: boolean;
 }
 
 export interface LoadResult {
@@ -42,6 +53,10 @@ export interface LoadResult {
   /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
   readonly warnings: readonly string[];
+  /** The summary of the ignored settings that need no attention. */
+  readonly notes: readonly string[];
+  /** The services for which a misplaced or misspelled `x-skein` key may have been meant. */
+  readonly strayKeyServices: readonly string[];
   /** Source locations, errors and warnings for the files. */
   readonly diagnostics: Diagnostics;
 }
@@ -51,37 +66,55 @@ export interface LoadResult {
  * locations.
  */
 export function loadCompose(input: ComposeInput): LoadResult {
-  const diagnostics = createDiagnostics();
+  const diagnostics = { ...createDiagnostics(), warnings: [...(input.warnings ?? [])] };
   const files = input.files.map(({ name, path = resolve(input.directory, name), text }) =>
     readYaml({ name, path, text }, { ...input, ...diagnostics }),
   );
   const stack = input.stack ?? files.map(readStackName).findLast((name) => name !== undefined);
   const variables = { ...input.variables, ...optionalField("COMPOSE_PROJECT_NAME", stack) };
   const mergedProject = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
-  throwIfErrors(diagnostics);
-  const { services, disabled } = selectEnabledServices(
+  const selection = selectEnabledServices(
     withBuildContexts(inlineEnvAndLabelFiles(mergedProject.services ?? {})),
     input.profiles ?? [],
   );
-  const resolvedServices = resolveCrossServiceSettings(services, disabled, diagnostics);
-  throwIfErrors(diagnostics);
+  const { disabled } = selection;
+  discardInactiveFindings(diagnostics, selection);
+  throwIfUnreadable(diagnostics, input);
+  const services = resolveCrossServiceSettings(selection.services, disabled, diagnostics);
+  throwIfUnreadable(diagnostics, input);
+  const compose = replaceDotsInNetworkKeys(checkContainerNames({ ...mergedProject, services }, diagnostics));
+  const hasInactiveParts = disabled.length > 0 || Object.values(selection.services).some(hasDisabledOptions);
   return {
-    compose: { ...mergedProject, services: resolvedServices },
+    compose: hasInactiveParts ? omitUnavailableFiles(compose, diagnostics) : compose,
     directory: input.directory,
     disabled,
-    warnings: [...new Set(diagnostics.warnings)],
+    warnings: listWarnings(diagnostics),
+    notes: listNotes(diagnostics),
+    strayKeyServices: Object.keys(services).filter((key) => hasStrayKey(key, diagnostics)),
     diagnostics,
   };
 }
 
-/** Throws a CliError that lists all recorded errors, if there are any. */
-export function throwIfErrors({ errors: problems }: Diagnostics): void {
-  if (problems.length > 0) throw new CliError([...new Set(problems)].join("\n"));
+/** Throws a CliError that lists all recorded errors, if there are any, after `warnings`. */
+export function throwIfErrors(diagnostics: Diagnostics, warnings: readonly string[] = []): void {
+  if (diagnostics.errors.length === 0) return;
+  throw new CliError([...warnings.map((warning) => `warning: ${warning}`), ...listErrors(diagnostics)].join("\n"));
+}
+
+/** An unset variable is a likely cause of an invalid value, so the error includes those warnings. */
+function throwIfUnreadable(diagnostics: Diagnostics, { defersUnsupportedKeys }: ComposeInput): void {
+  if (diagnostics.errors.every((error) => defersUnsupportedKeys === true && isUnsupportedKeyError(error))) return;
+  throwIfErrors(diagnostics, listWarnings(diagnostics).filter(isUnsetVariableWarning));
+}
+
+function hasStrayKey(key: string, diagnostics: Diagnostics): boolean {
+  const names = withBases([key], diagnostics);
+  return diagnostics.strayKeys.some((path) => path.length === 1 || names.has(String(path[1])));
 }
 
 type Services = NonNullable<Compose["services"]>;
 
-/** Resolves the settings that span services or files: links, port addresses and dependencies. */
+/** Resolves the settings that span services or files: links, route options, port addresses and dependencies. */
 function resolveCrossServiceSettings(
   services: Services,
   disabled: readonly string[],
@@ -90,7 +123,10 @@ function resolveCrossServiceSettings(
   const locate = (name: string, ...path: Path): SourceLocation =>
     findLocation(diagnostics.files, ["services", name, ...path]);
   const linkedServices = convertLinksToAliases({ services, disabled, locate: (name) => locate(name, "links") });
-  const entries = Object.entries(linkedServices).map(([name, { ports, ...service }]): [string, Service] => {
+  const entries = Object.entries(linkedServices).map(([name, linked]): [string, Service] => {
+    const { ports, ...service } = omitDisabledOptions(linked);
+    if (service.entrypoint?.length === 0 && (service.command ?? []).length === 0)
+      warn(locate(name, "entrypoint"), "ignored: to clear the image's entrypoint, also set command");
     if (ports === undefined) return [name, service];
     const publishablePorts = selectPublishablePorts(ports, (port) =>
       findLocation(diagnostics.files, ["services", name, "ports"], port),

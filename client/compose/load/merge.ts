@@ -1,4 +1,5 @@
 import { compareStrings } from "../../text/strings.ts";
+import { resolve } from "../path.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { getCanonicalPath } from "../schema/shorthand-keys.ts";
 import type { Path } from "../source-location.ts";
@@ -25,18 +26,19 @@ type Services = Readonly<Record<string, Service>>;
 function mergeServices(left: Services, right: Services): Services {
   const mergedServices = Object.entries(right).map(([name, service]) => {
     const base = left[name];
-    return [
-      name,
-      base === undefined ? service : mergeService(dropOverriddenVariables(service.env_file, base), service),
-    ] as const;
+    return [name, base === undefined ? service : mergeService(base, service)] as const;
   });
   return { ...left, ...Object.fromEntries(mergedServices) };
 }
 
 /** As in docker stack deploy, a variable in a later file's env_file overrides the same variable in an earlier file. */
-function dropOverriddenVariables(later: Service["env_file"], { environment, ...base }: Service): Service {
-  const keptEntries = Object.entries(environment ?? {}).filter(([key]) => !Object.hasOwn(later ?? {}, key));
-  return { ...base, ...(keptEntries.length === 0 ? {} : { environment: Object.fromEntries(keptEntries) }) };
+export function dropOverriddenVariables(earlier: Compose, later: Compose): Compose {
+  const services = Object.entries(earlier.services ?? {}).map(([name, { environment = {}, ...service }]) => {
+    const overrides = later.services?.[name]?.env_file ?? {};
+    const kept = Object.entries(environment).filter(([key]) => !Object.hasOwn(overrides, key));
+    return [name, { ...service, ...(kept.length > 0 && { environment: Object.fromEntries(kept) }) }] as const;
+  });
+  return { ...earlier, services: Object.fromEntries(services) };
 }
 
 /** Merges `right` over `left`. */
@@ -51,12 +53,31 @@ export function mergeService(left: Service, right: Service): Service {
     volumes: mergeByKey(left.volumes, right.volumes, (volume) => volume.target ?? "")?.toSorted((item, other) =>
       compareStrings(item.target ?? "", other.target ?? ""),
     ),
-    secrets: mergeByKey(left.secrets, right.secrets, (file) => file.source ?? "")?.toSorted(compareBySource),
-    configs: mergeByKey(left.configs, right.configs, (file) => file.source ?? "")?.toSorted(compareBySource),
+    tmpfs: mergeByKey(left.tmpfs, right.tmpfs, (volume) => volume.target ?? ""),
+    devices: mergeByKey(
+      left.devices,
+      right.devices,
+      (device) => device.split(":").findLast((part) => part.startsWith("/")) ?? "",
+    ),
+    secrets: mergeFileReferences(left.secrets, right.secrets, "/run/secrets"),
+    configs: mergeFileReferences(left.configs, right.configs, "/"),
     ulimits: left.ulimits === undefined ? right.ulimits : { ...left.ulimits, ...right.ulimits },
     logging: mergeLogging(left.logging, right.logging),
     healthcheck: left.healthcheck === undefined ? right.healthcheck : { ...left.healthcheck, ...right.healthcheck },
   });
+}
+
+/** A later item replaces an item with the same target, as in docker compose, or source, as in docker stack deploy. */
+function mergeFileReferences(
+  left: Service["secrets"],
+  right: Service["secrets"],
+  directory: string,
+): Service["secrets"] {
+  const sources = new Set(right?.map(({ source }) => source));
+  const kept = left?.filter(({ source }) => !sources.has(source));
+  return mergeByKey(kept, right, ({ source = "", target = source }) => resolve(directory, target))?.toSorted(
+    compareBySource,
+  );
 }
 
 function compareBySource(left: { readonly source?: string }, right: { readonly source?: string }): number {

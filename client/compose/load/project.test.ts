@@ -151,17 +151,15 @@ describe("include", () => {
     expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("prefers the including file's definition when names conflict", () => {
+  test("merges the including file's definition over the included definition", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
-      "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",
-      "b.yml": "services: { same: { image: x } }",
+      "a.yml": "include: [b.yml]\nservices: { web: { image: theirs, user: a } }",
+      "b.yml": "services: { same: { image: x, dns_opt: [a] } }",
     };
     const { compose, warnings } = load(files);
-    expect(compose.services).toEqual({ web: { image: "mine" }, same: { image: "x" } });
-    expect(warnings).toEqual([
-      "main.yml:1:11 include[0]: the included services.web is ignored, because this name is already defined",
-    ]);
+    expect(compose.services).toEqual({ web: { image: "mine", user: "a" }, same: { image: "x", dns_opt: ["a"] } });
+    expect(warnings).toEqual([]);
   });
 
   test.each([

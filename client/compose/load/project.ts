@@ -1,10 +1,12 @@
 import { isDeepEqual } from "../../equal.ts";
 import { dirname, resolve } from "../path.ts";
 import type { Compose } from "../schema/compose-file.ts";
-import { attempt, childLocation, fail, type SourceFile, type SourceLocation, warn } from "../source-location.ts";
+import { envFileFormatKey } from "../schema/environment.ts";
+import { attempt, childLocation, fail, type SourceFile, type SourceLocation } from "../source-location.ts";
+import { getValueAt } from "../tree.ts";
 import { parseDotenv } from "./dotenv.ts";
 import { resolveExtends } from "./extend.ts";
-import { mergeCompose, omitReplacedPaths } from "./merge.ts";
+import { dropOverriddenVariables, mergeCompose, omitReplacedPaths } from "./merge.ts";
 import { getDisplayName, openReferencedFile, readFile } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
 
@@ -19,23 +21,33 @@ type Include = NonNullable<Compose["include"]>[number];
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let mergedProject: Compose | undefined;
-  for (const file of files) {
-    file.source.files.push(file.source);
+  for (const file of withEnvFileFormat(files)) {
+    const { source } = file;
+    source.files.push(source);
     const { include = [], ...local } = readFile(file);
-    let project: Compose = { ...local, services: resolveExtends(local.services ?? {}, file) };
+    let included: Compose | undefined;
     for (const [index, entry] of include.entries()) {
-      const location: SourceLocation = { path: ["include", index], source: file.source };
-      const includedProject = attempt(location, () =>
-        readIncludedProject(entry, location, [...ancestors, file.source]),
-      );
-      if (includedProject !== undefined) project = mergeIncludedProject(project, includedProject, location);
+      const location: SourceLocation = { path: ["include", index], source };
+      const next = attempt(location, () => readIncludedProject(entry, location, [...ancestors, source]));
+      if (next !== undefined) included = mergeOverIncluded(next, included ?? {});
     }
-    mergedProject =
-      mergedProject === undefined
-        ? project
-        : mergeCompose(omitReplacedPaths(mergedProject, file.source.replaced), project);
+    const own: Compose = { ...local, services: resolveExtends(local.services ?? {}, file, included?.services) };
+    const project = included === undefined ? own : mergeOverIncluded(omitReplacedPaths(included, source.replaced), own);
+    mergedProject = mergedProject === undefined ? project : mergeOverride(mergedProject, project, source);
   }
   return mergedProject ?? {};
+}
+
+function mergeOverride(earlier: Compose, later: Compose, { replaced, envFileFormat }: SourceFile): Compose {
+  const kept = omitReplacedPaths(earlier, replaced);
+  return mergeCompose(envFileFormat === "compose" ? kept : dropOverriddenVariables(kept, later), later);
+}
+
+/** The format applies to all files of the project, and to the files that they reference. The schema validates it. */
+function withEnvFileFormat(files: readonly ParsedFile[]): readonly ParsedFile[] {
+  const envFileFormat = files.map(({ value }) => getValueAt(value, [envFileFormatKey])).findLast(Boolean);
+  if (envFileFormat !== "compose" && envFileFormat !== "raw") return files;
+  return files.map(({ value, source }) => ({ value, source: { ...source, envFileFormat } }));
 }
 
 /**
@@ -82,18 +94,14 @@ function readIncludeVariables(
 
 const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
 
-/**
- * Merges the objects from an included file into the file that includes it. If both files define an object with the same
- * name, the included object is ignored, because the Compose Specification forbids merging the two objects.
- */
-function mergeIncludedProject(local: Compose, includedProject: Compose, location: SourceLocation): Compose {
-  const mergedSections = sections.map((section) => {
-    const [ownObjects, includedObjects] = [local[section] ?? {}, includedProject[section] ?? {}];
-    for (const [name, object] of Object.entries(includedObjects)) {
-      if (!Object.hasOwn(ownObjects, name) || isDeepEqual(ownObjects[name], object)) continue;
-      warn(location, `the included ${section}.${name} is ignored, because this name is already defined`);
-    }
-    return [section, { ...includedObjects, ...ownObjects }] as const;
+/** Skips identical objects, whose lists would otherwise be doubled if two files include the same file. */
+function mergeOverIncluded(included: Compose, local: Compose): Compose {
+  const differingSections = sections.map((section) => {
+    const objects = Object.entries(included[section] ?? {});
+    return [
+      section,
+      Object.fromEntries(objects.filter(([name, object]) => !isDeepEqual(local[section]?.[name], object))),
+    ] as const;
   });
-  return { ...local, ...Object.fromEntries(mergedSections) };
+  return mergeCompose(Object.fromEntries(differingSections), local);
 }

@@ -6,9 +6,9 @@ import {
   childLocation,
   fail,
   type LoadContext,
+  noteHarmless,
   type SourceFile,
   type SourceLocation,
-  warn,
 } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { interpolate } from "./interpolate.ts";
@@ -67,13 +67,10 @@ function interpolateSections({ value, source }: ParsedFile): unknown {
 }
 
 /**
- * Warns if the file declares a format version that docker stack deploy has never accepted. Keys may have had different
+ * Notes if the file declares a format version that docker stack deploy has never accepted. Keys may have had different
  * meanings in such a version. The current Compose Specification has no versions.
  */
 function checkVersion(version: string | undefined, top: SourceLocation): void {
   if (version === undefined || /^3(\.\d+)?$/.test(version)) return;
-  warn(
-    childLocation(top, "version"),
-    `ignored: the file is parsed according to the Compose Specification, not as version ${version}`,
-  );
+  noteHarmless(childLocation(top, "version"), "version");
 }

@@ -50,7 +50,13 @@ export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): 
     const { line, col } = lines.linePos(offset);
     return { line, column: col, depth };
   };
-  return { value, source: { ...context, file, path, replaced, locate } };
+  const hasAnchor = (at: Path): boolean => containsAnchor(document.getIn(at, true));
+  return { value, source: { ...context, file, path, replaced, locate, hasAnchor } };
+}
+
+function containsAnchor(node: unknown): boolean {
+  if (isNode(node) && node.anchor !== undefined) return true;
+  return isMap(node) && node.items.some(({ value }) => containsAnchor(value));
 }
 
 function parseYamlDocument(

@@ -1,8 +1,8 @@
-import { childLocation, fail, warn } from "../source-location.ts";
+import { childLocation, fail, noteHarmless, warn } from "../source-location.ts";
 import { build } from "./build.ts";
 import { extraHosts, ulimit } from "./container-values.ts";
 import { dependsOn } from "./depends-on.ts";
-import { environment, environmentFiles, labelFiles } from "./environment.ts";
+import { envFileFormat, envFileFormatKey, environment, environmentFiles, labelFiles } from "./environment.ts";
 import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
 import { findIpFamily } from "./ip.ts";
 import {
@@ -161,11 +161,16 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
   if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(location, `must be "always" or "missing", not "${policy}"`);
   }
-  const explanation =
-    'each node resolves an image tag once per version of the service, or on every task start if the policy is "always"';
-  // The cast is safe, because `warn` returns nothing.
-  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined;
+  if (policy === "never") warn(location, '"never" is ignored: a node pulls the image if the cluster does not have it');
+  else if (policy !== "") noteHarmless(location, `pull_policy: ${policy}`);
+  return undefined;
 };
+
+/** Only the hint for Traefik labels reads these ports, so no value is an error. */
+const exposedPorts: Parser<readonly string[]> = (value) => (Array.isArray(value) ? value.map(String) : []);
+
+const containerName: Parser<string | undefined> = (value, location) =>
+  stringOrNumber(value ?? "", location) || undefined;
 
 const restart: Parser<string> = (value, location) => {
   const policy = value === false ? "no" : text(value, location); // YAML 1.1 parsers read `no` as false.
@@ -192,6 +197,7 @@ const supportedKeys = {
   cap_drop: listOf(text),
   command: nullable(commandLine),
   configs: listOf(fileReference),
+  container_name: containerName,
   depends_on: dependsOn,
   deploy: nullable(deploy),
   devices,
@@ -201,6 +207,7 @@ const supportedKeys = {
   entrypoint: nullable(commandLine),
   env_file: environmentFiles,
   environment,
+  expose: exposedPorts,
   extends: ((value, location) =>
     typeof value === "string" ? { service: value } : extendsLongSyntax(value, location)) satisfies Parser<
     ParserOutput<typeof extendsLongSyntax>
@@ -249,9 +256,9 @@ const supportedKeys = {
 const supportedServiceKeysParser = record(supportedKeys);
 const serviceRecord = record(
   {
+    ...Object.fromEntries(ignoredKeys.map((key) => [key, createIgnoredKeyParser(key)])),
     ...supportedKeys,
     ...shorthandKeys,
-    ...Object.fromEntries(ignoredKeys.map((key) => [key, createIgnoredKeyParser(key)])),
   },
   { explain: explainServiceKey, onKey: warnAboutIgnoredKey },
 );
@@ -295,6 +302,7 @@ export const compose = record(
     volumes: mapOf(volumeObject),
     secrets: mapOf(secretObject),
     configs: mapOf(configObject),
+    [envFileFormatKey]: envFileFormat,
   },
   { explain: explainTopLevelKey },
 );

@@ -1,6 +1,6 @@
 import { CliError } from "../../error.ts";
 import { parseEnvFile } from "../../service/spec/environment.ts";
-import { cut, parseKeyValues } from "../../text/strings.ts";
+import { parseKeyValues } from "../../text/strings.ts";
 import { type DotenvFile, parseDotenv, parseQuotedValue } from "../load/dotenv.ts";
 import { consumeBudget, ParseLimitError } from "../load/parse-budget.ts";
 import { resolve } from "../path.ts";
@@ -24,33 +24,48 @@ export const environment: Parser<Environment> = (value, location) => {
   return fillMissingValues(input, location.source.variables);
 };
 
+/** A top-level key. Docker Compose ignores it, but would reject another value of `env_file.format`. */
+export const envFileFormatKey = "x-env-file-format";
+export const envFileFormat = oneOfStrings("compose", "raw");
+
 const envFileLongSyntax = record({ path: text, required: bool, format: oneOfStrings("raw") });
 
 /** Parses `env_file`. If two files set the same variable, the later file wins. */
 export const environmentFiles: Parser<Environment> = (value, location) => {
-  const files = typeof value === "string" ? [fileLines(value, location)] : listOf(fileLines)(value, location);
-  const input = files.flat().map((line) => cut(line, "="));
-  return fillMissingValues(
-    Object.fromEntries(input.map((line) => [line.key, line.value ?? null])),
-    location.source.variables,
-  );
+  const values: Record<string, string> = {};
+  const read: Parser<unknown> = (item, at) => Object.assign(values, readEnvFile(item, at, values));
+  (typeof value === "string" ? read : listOf(read))(value, location);
+  return values;
 };
 
-const fileLines: Parser<readonly string[]> = (value, location) => {
+/** `earlier` holds the values from the service's preceding files. */
+function readEnvFile(value: unknown, location: SourceLocation, earlier: Variables): Readonly<Record<string, string>> {
+  const { source } = location;
   const {
     path = fail(location, "path is required"),
     required,
-    format,
+    format = source.envFileFormat,
   } = isString(value) ? { path: value } : envFileLongSyntax(value, location);
   const content = readReferencedFile(path, location);
-  if (content === undefined) return required === false ? [] : fail(location, `${path}: no such file`);
-  if (format === "raw") return parseEnvFile(content, location.source.variables, path);
+  if (content === undefined) return required === false ? {} : fail(location, `${path}: no such file`);
+  if (format === "raw") return parseKeyValues(parseEnvFile(content, source.variables, path));
+  if (format === "compose") return parseDotenv([{ name: path, text: content }], source, earlier);
   const { singleLine, multiLine } = splitMultilineValues(content);
-  const lines = parseEnvFile(singleLine, location.source.variables, path);
-  warnIfDockerComposeParsesDifferently(parseKeyValues(lines), { name: path, text: singleLine }, location);
-  const extraLines = Object.entries(parseDotenv([{ name: path, text: multiLine }], location.source));
-  return [...lines, ...extraLines.map(([key, read]) => `${key}=${read}`)];
-};
+  const literalValues = parseLiterally({ name: path, text: singleLine }, location);
+  warnIfDockerComposeParsesDifferently(literalValues, { name: path, text: singleLine }, location);
+  return { ...literalValues, ...parseDotenv([{ name: path, text: multiLine }], source) };
+}
+
+const composeFormatHint = `add "${envFileFormatKey}: compose" at the top level of the compose file`;
+
+function parseLiterally(file: DotenvFile, location: SourceLocation): Readonly<Record<string, string>> {
+  try {
+    return parseKeyValues(parseEnvFile(file.text, location.source.variables, file.name));
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return fail(location, `${error.message}. If the file is written for docker compose, ${composeFormatHint}`);
+  }
+}
 
 /**
  * Splits an env file into single-line entries and multi-line values, because they are parsed differently. Single-line
@@ -88,7 +103,10 @@ function warnIfDockerComposeParsesDifferently(
   );
   if (differingKey === undefined) return;
   const message = `the value of ${differingKey} is used literally, including any quotes, comments and dollar signs`;
-  warn(location, `${file.name}: ${message}, unlike in docker compose; set format: raw if this is intended`);
+  warn(
+    location,
+    `${file.name}: ${message}, unlike in docker compose; ${composeFormatHint}, or set format: raw if this is intended`,
+  );
 }
 
 /** Returns the variables that docker compose would read from the file, or undefined if it would reject the file. */

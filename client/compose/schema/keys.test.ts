@@ -8,7 +8,7 @@ import { buildDocumentWithKey, everyKey, getDeployRequests } from "../test/every
  * form of every key. Each key must be rejected, cause a warning, or change the requests that are sent to the managers.
  */
 
-type Outcome = "supported" | "warning" | "rejected" | "no effect";
+type Outcome = "supported" | "warning" | "note" | "rejected" | "no effect";
 
 function getOutcome(section: string, key: string, sample: unknown): Outcome {
   const before = getDeployRequests(buildDocumentWithKey(section, key, undefined));
@@ -18,6 +18,7 @@ function getOutcome(section: string, key: string, sample: unknown): Outcome {
     return "rejected";
   }
   if (after.warnings.length > before.warnings.length) return "warning";
+  if (after.notes?.length) return "note";
   return isDeepStrictEqual(after, before) ? "no effect" : "supported";
 }
 

@@ -1,4 +1,4 @@
-import { fail, type SourceLocation, warn } from "../source-location.ts";
+import { fail, noteHarmless, type SourceLocation, warn } from "../source-location.ts";
 import type { Parser } from "./parsers.ts";
 
 /*
@@ -6,19 +6,16 @@ import type { Parser } from "./parsers.ts";
  * warning with the key's location, or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
-const runsOnAnyNodeReason = "a stack's tasks can run on any node";
+/** Keys that an application does not depend on. For example, services reach each other's ports without `expose`. */
+const harmlessKeys: readonly string[] = ["attach", "develop", "expose", "pull_refresh_after"];
+
 const ignoredKeyReasons: Readonly<Record<string, string>> = {
   annotations: "not supported by services; use labels",
-  attach: "use skein service logs to view task output",
   cgroup_parent: "not supported by services",
   cgroupns_mode: "not supported by services",
-  container_name: `${runsOnAnyNodeReason}, so containers are named after their service, slot and task`,
-  develop: "only docker compose supports watching files",
   domainname: "not supported by services; append the domain to hostname",
-  expose: "services on the same network can reach each other on all ports",
   external_links: "use networks",
   mac_address: "not supported by services",
-  pull_refresh_after: "each node resolves an image tag only once per version of the service",
   userns_mode: "not supported by services",
 };
 
@@ -57,12 +54,14 @@ const keysAcceptingOnlyDefaults: Readonly<Record<string, readonly [usual: unknow
 
 /** Service keys that are accepted but have no effect. */
 export const ignoredKeys: readonly string[] = [
+  ...harmlessKeys,
   ...Object.keys(ignoredKeyReasons),
   ...Object.keys(keysAcceptingOnlyDefaults),
 ];
 
 /** Warns if the key has no effect. */
 export function warnAboutIgnoredKey(key: string, location: SourceLocation): void {
+  if (harmlessKeys.includes(key)) noteHarmless(location, key);
   const reason = ignoredKeyReasons[key];
   if (reason !== undefined) warn(location, `ignored: ${reason}`);
 }
@@ -75,6 +74,11 @@ export function createIgnoredKeyParser(key: string): Parser<unknown> {
     if (value !== defaultValue && String(value) !== String(defaultValue))
       fail(location, `"${value}" is not supported by services: ${hint}`);
   };
+}
+
+/** Whether the error is about a missing feature. The rest of the file is then still meaningful. */
+export function isUnsupportedKeyError(error: string): boolean {
+  return error.includes("not supported by services: ");
 }
 
 /** Returns the error message for a known unsupported service key. */

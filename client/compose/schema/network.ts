@@ -1,4 +1,4 @@
-import { childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
+import { childLocation, fail, noteHarmless, type SourceLocation, warn } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { findIpFamily } from "./ip.ts";
 import {
@@ -104,19 +104,14 @@ function withoutDisabledPools(settings: Network, location: SourceLocation): Netw
 }
 
 /**
- * Parses `driver`. "bridge" causes only a warning, because most files that specify it also work with an overlay
+ * Parses `driver`. "bridge" is ignored, because most files that specify it also work with an overlay
  * network.
  */
 const driver: Parser<string | undefined> = (value, location) => {
   const input = text(value, location);
   if (["", "default", "overlay"].includes(input)) return input === "overlay" ? input : undefined;
   if (input === "macvlan" || input === "ipvlan") return input;
-  if (input === "bridge") {
-    return warn(
-      location,
-      "bridge is ignored, because it is limited to one node; an overlay network is created instead",
-    ) as undefined;
-  }
+  if (input === "bridge") return noteHarmless(location, "driver: bridge");
   const hint = input === "host" || input === "none" ? `; set network_mode: ${input} on the service instead` : "";
   return fail(
     location,

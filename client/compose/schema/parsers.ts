@@ -53,7 +53,14 @@ export function record<Definition extends Fields>(
 
 /** Extension keys are ignored, so a misplaced or misspelled `x-skein` would silently remove routes and backups. */
 function warnAboutStraySkeinKey(key: string, location: SourceLocation): void {
-  if (location.path[0] !== "services" || findClosestWord(key.slice("x-".length), ["skein"]) === undefined) return;
+  const { path, source } = location;
+  // At the top level, such a key may hold a YAML anchor for the services.
+  const isStray =
+    path[0] === "services"
+      ? findClosestWord(key.slice("x-".length), ["skein"]) !== undefined
+      : path.join() === "x-skein" && !source.hasAnchor?.(path);
+  if (!isStray) return;
+  source.strayKeys.push(path);
   warn(location, "ignored, so the service gets none of these settings: write x-skein directly under the service");
 }
 
@@ -133,10 +140,14 @@ export const decimal: Parser<number> = (value, location) => {
 export const bool: Parser<boolean> = (value, location) => {
   location.source.onChoice?.(location.path, "value", ["true", "false"]);
   if (typeof value === "boolean") return value;
-  if (typeof value === "string" && /^(true|y|yes|on)$/i.test(value)) return true;
-  if (typeof value === "string" && /^(false|n|no|off)$/i.test(value)) return false;
-  return fail(location, `must be true or false, not ${describeValue(value)}`);
+  const parsed = typeof value === "string" ? parseBooleanWord(value) : undefined;
+  return parsed ?? fail(location, `must be true or false, not ${describeValue(value)}`);
 };
+
+export function parseBooleanWord(word: string): boolean | undefined {
+  if (/^(true|y|yes|on)$/i.test(word)) return true;
+  return /^(false|n|no|off)$/i.test(word) ? false : undefined;
+}
 
 /** Validates a duration but keeps it as a string, so that `stack config` can print it unchanged. */
 export const duration: Parser<string> = (value, location) => {

@@ -2,7 +2,7 @@ import { routeKeys } from "../../../model/http/route.ts";
 import { findClosestWord } from "../../text/strings.ts";
 import { attempt, childLocation, fail, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
-import type { Parser } from "./parsers.ts";
+import { type Parser, parseBooleanWord } from "./parsers.ts";
 
 type Labels = Readonly<Record<string, string>>;
 type Entries = readonly (readonly [key: string, value: string])[];
@@ -19,6 +19,7 @@ const listFormats = new Map<string, (items: readonly string[]) => string>([
   ["release.wait-for", (names) => names.join(",")],
 ]);
 
+const booleanKeys: readonly string[] = ["schedule.suspend", "stopped", "take-ports"];
 const booleanStrings = ["true", "false"];
 const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
   ["tls", ["auto", "internal", "off"]],
@@ -38,6 +39,42 @@ export const skeinKeys: Parser<Labels> = (value, location) => {
   location.source.onChoice?.(location.path, "key", ["http"]);
   return Object.fromEntries(flattenKeys(value, "", location));
 };
+
+/** The route options that the value `off` removes. An empty value is an error, so an unset variable opens no route. */
+const removableKeys: readonly string[] = [
+  "allow",
+  "auth",
+  "cors",
+  "error-page",
+  "forward-auth",
+  "max-body",
+  "rate-limit",
+  "redirect-from",
+];
+
+interface ServiceKeys {
+  readonly "x-skein"?: Labels;
+}
+
+export function hasDisabledOptions({ "x-skein": keys = {} }: ServiceKeys): boolean {
+  return Object.keys(keys).some((key) => isDisabled(key, keys));
+}
+
+/** Runs after the files are merged, so that a later file can turn an option off. */
+export function omitDisabledOptions<Service extends ServiceKeys>(service: Service): Service {
+  const keys = service["x-skein"];
+  if (keys === undefined) return service;
+  return { ...service, "x-skein": Object.fromEntries(Object.entries(keys).filter(([key]) => !isDisabled(key, keys))) };
+}
+
+function isDisabled(key: string, keys: Labels): boolean {
+  const option = key.replace(/\.forward-auth-headers$/, ".forward-auth");
+  return keys[option] === "off" && isRemovableOption(option);
+}
+
+export function isRemovableOption(key: string): boolean {
+  return removableKeys.includes(splitRouteKey(key)?.setting ?? "");
+}
 
 /** Converts flattened `x-skein` keys to service labels. */
 export function toSkeinLabels(keys: Labels | undefined): Labels {
@@ -69,6 +106,7 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   // `standby.every`.
   if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
   if (key === "standby.every" && isScalar(value)) return [["standby", String(value)]];
+  if (booleanKeys.includes(key) && isScalar(value)) return [[key, formatBoolean(value)]];
   const formatList = listFormats.get(key);
   if (formatList !== undefined && Array.isArray(value))
     return value.every(isScalar)
@@ -93,6 +131,7 @@ function parseRouteValue(value: unknown, setting: string, location: SourceLocati
     );
   }
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
+  if (routeValueCompletions.get(setting) === booleanStrings && isScalar(value)) return formatBoolean(value);
   if (isScalar(value)) return String(value);
   if (routeHeaderKeys.includes(setting)) return fail(location, "must be a mapping such as {X-Frame-Options: DENY}");
   if (!routeListKeys.includes(setting)) return fail(location, "must be a single value");
@@ -113,6 +152,11 @@ function formatHeaders(headers: object, location: SourceLocation): string {
     return `${name}: ${text}`.trimEnd();
   });
   return lines.join("\n");
+}
+
+/** Leaves any other value for the label's validator. */
+function formatBoolean(value: unknown): string {
+  return String(parseBooleanWord(String(value)) ?? value);
 }
 
 function isScalar(value: unknown): boolean {

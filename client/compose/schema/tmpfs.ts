@@ -1,37 +1,47 @@
+import { isTmpfsOption } from "../../../model/parse/mount-check.ts";
 import { cut } from "../../text/strings.ts";
 import { childLocation, fail, recordLocation, warn } from "../source-location.ts";
 import { fileMode, type Parser, size, stringOrList } from "./parsers.ts";
 import type { Volume } from "./volume.ts";
 
-/** Parses a service's `tmpfs` into volumes: "/run" or "/run:size=64m,mode=1777". */
+/** The engine sets these options anyway. Passing them on would only restart the services of older versions. */
+const defaultOptions: readonly string[] = ["rw", "noexec", "nosuid", "nodev"];
+
+/** Parses a service's `tmpfs` into volumes: "/run" or "/run:size=64m,mode=1777,exec". */
 export const tmpfs: Parser<readonly Volume[]> = (value, location) =>
   stringOrList(value, location).map((item, index) => {
     const at = typeof value === "string" ? location : childLocation(location, index);
     const { key: target, value: settings = "" } = cut(item, ":");
     if (!target.startsWith("/")) fail(at, `must be an absolute path in the container, not "${target}"`);
-    const input = settings.split(",").map((setting) => cut(setting, "="));
-    const unsupportedOptions = input
-      .filter(({ key }) => !["", "size", "mode", "rw"].includes(key))
-      .map(({ key }) => key);
-    if (unsupportedOptions.length > 0)
-      warn(at, `only the size and mode tmpfs options are supported; ignored: ${unsupportedOptions.join(", ")}`);
-    const [bytes, mode] = ["size", "mode"].map((name) => input.find(({ key }) => key === name)?.value);
+    const input = settings.split(",").map((setting) => setting.split("="));
+    const fields = input.filter(([name, text]) => name === "mode" || (name === "size" && !text?.endsWith("%")));
+    const others = input.filter((option) => !fields.includes(option));
+    for (const option of others.filter((other) => !isTmpfsOption(other)))
+      warn(at, `"${option.join("=")}" is ignored, because it is not a tmpfs mount option`);
+    const tmpfsOptions = others.filter((option) => option[0] !== "" && isTmpfsOption(option));
+    const [bytes, mode] = ["size", "mode"].map((key) => fields.find(([name]) => name === key)?.[1]);
     const options = {
       ...(bytes === undefined ? {} : { size: size(bytes, at) }),
       ...(mode === undefined ? {} : { mode: fileMode(mode.replace(/^0*/, "0"), at) }),
     };
     return recordLocation(
-      { type: "tmpfs", target, ...(Object.keys(options).length === 0 ? {} : { tmpfs: options }) },
+      {
+        type: "tmpfs",
+        target,
+        ...(Object.keys(options).length === 0 ? {} : { tmpfs: options }),
+        ...(tmpfsOptions.some(([name = ""]) => !defaultOptions.includes(name)) && { tmpfsOptions }),
+      },
       at,
     );
   });
 
 /** Converts tmpfs volumes back to compose syntax. */
 export function serializeTmpfs(volumes: readonly Volume[]): readonly string[] {
-  return volumes.map(({ target = "", tmpfs: { size: bytes, mode } = {} }) => {
+  return volumes.map(({ target = "", tmpfs: { size: bytes, mode } = {}, tmpfsOptions = [] }) => {
     const options = [
       ...(bytes === undefined ? [] : [`size=${bytes}`]),
       ...(mode === undefined ? [] : [`mode=${mode.toString(8)}`]),
+      ...tmpfsOptions.map((option) => option.join("=")),
     ];
     return options.length === 0 ? target : `${target}:${options.join()}`;
   });

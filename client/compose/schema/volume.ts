@@ -1,5 +1,5 @@
 import { resolve } from "../path.ts";
-import { childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
+import { childLocation, fail, noteHarmless, type SourceLocation, warn } from "../source-location.ts";
 import {
   bool,
   fileMode,
@@ -12,6 +12,8 @@ import {
   text,
 } from "./parsers.ts";
 
+const relabeling = "SELinux relabeling (:z)";
+
 const longSyntax = record({
   type: oneOfStrings("volume", "bind", "tmpfs", "image", "cluster", "npipe"),
   source: text,
@@ -19,7 +21,7 @@ const longSyntax = record({
   read_only: bool,
   consistency: oneOfIgnoringCase("default", "consistent", "cached", "delegated"),
   bind: record({
-    selinux: ignored("files are not relabeled for SELinux"),
+    selinux: (_, location) => noteHarmless(location, relabeling),
     propagation: oneOfIgnoringCase("private", "rprivate", "shared", "rshared", "slave", "rslave"),
     create_host_path: bool,
     recursive: oneOfStrings("enabled", "disabled", "writable", "readonly"),
@@ -33,6 +35,8 @@ const longSyntax = record({
 export type Volume = ReturnType<typeof longSyntax> & {
   /** The source as written, if it is a path on the client, such as ./data or ~/data. `source` is its absolute form. */
   readonly localSource?: string;
+  /** The other mount options of an item of `tmpfs`, such as ["exec"] or ["uid", "5"]. */
+  readonly tmpfsOptions?: readonly (readonly string[])[];
 };
 
 const propagationModes = ["rprivate", "private", "rshared", "shared", "rslave", "slave"] as const;
@@ -94,6 +98,8 @@ function parseVolumeModes(modes: string | undefined, location: SourceLocation): 
     if (mode === "ro") result = { ...result, read_only: true };
     else if (mode === "nocopy") result = { ...result, volume: { nocopy: true } };
     else if (propagation !== undefined) result = { ...result, bind: { propagation } };
+    else if (mode === "z" || mode === "Z") noteHarmless(location, relabeling);
+    else if (["cached", "consistent", "delegated"].includes(mode)) noteHarmless(location, `:${mode}`);
     else if (mode !== "rw") warn(location, `the volume option "${mode}" is ignored`);
   }
   return result;

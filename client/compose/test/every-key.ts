@@ -27,7 +27,10 @@ export const everyKey = Object.entries(sections).flatMap(([section, samples]) =>
   Object.entries(samples).map(([key, values]) => [section, key, values] as const),
 );
 
-const files: Readonly<Record<string, string>> = {
+/** The files that the sample values refer to. */
+export const referencedFiles: Readonly<Record<string, string>> = {
+  "/stack/a.txt": "a",
+  "/stack/b.txt": "b",
   "/stack/some.env": "TAG=1",
   "/stack/quoted.env": 'TAG="1"',
   "/stack/empty.yml": "services: {}",
@@ -47,6 +50,7 @@ const base = {
 interface DeployRequests {
   readonly problems: string;
   readonly warnings: readonly string[];
+  readonly notes?: readonly string[];
   /** The requests sent to managers, in this order. */
   readonly plan?: StackPlan;
   readonly services: readonly ServiceSpec[];
@@ -62,7 +66,7 @@ export function getDeployRequests(document: object): DeployRequests {
       files: [{ name: "compose.yml", text: JSON.stringify(document) }],
       directory: "/stack",
       variables: { SET: "set", e: "of the caller", c: "of the caller" },
-      readText: (path) => files[path],
+      readText: (path) => referencedFiles[path],
     });
     const { compose, warnings } = loaded;
     const name = compose.name ?? "x";
@@ -74,7 +78,15 @@ export function getDeployRequests(document: object): DeployRequests {
       return toServiceSpec(name, key, compose, { secrets, configs });
     });
     const builds = Object.values(compose.services ?? {}).map(({ build }) => build);
-    return { problems: "", warnings, plan, services, builds, order: getStartOrder(compose.services ?? {}) };
+    return {
+      problems: "",
+      warnings,
+      notes: loaded.notes,
+      plan,
+      services,
+      builds,
+      order: getStartOrder(compose.services ?? {}),
+    };
   } catch (error) {
     return { problems: getErrorMessage(error), warnings: [], services: [], order: [] };
   }

@@ -220,7 +220,7 @@ services:
   pull_policy: [always, missing, if_not_present]
   pull_refresh_after: [1h]
   read_only: [true, "true"]
-  restart: [always, unless-stopped, on-failure, "on-failure:3"]
+  restart: ["no", always, unless-stopped, on-failure, "on-failure:3"]
   runtime: [runsc]
   scale: [2, "2"]
   secrets: [[key], [{ source: key }]]
@@ -236,7 +236,7 @@ services:
   stop_signal: [SIGINT]
   storage_opt: [{ size: 1g }]
   sysctls: [{ net.core.somaxconn: 9, net.ipv4.ip_forward: "1" }, [net.core.somaxconn=9]]
-  tmpfs: [/run, [/run, "/tmp:size=1m,mode=700"]]
+  tmpfs: [/run, [/run, "/tmp:size=1m,mode=700"], "/run:exec"]
   tty: [true, "true"]
   ulimits: [{ nofile: 9 }]
   ulimits.nofile: [9, "9", { soft: 8, hard: 9 }]
@@ -319,12 +319,12 @@ configs.app:
 
 # Fields that must be present in the enclosing list item or mapping. Without them, the tested key would have no effect.
 within:
-  depends_on.gone: {}
+  depends_on.gone: { condition: service_started }
   include[]: { path: more.yml }
   configs[]: { source: app }
   secrets[]: { source: key }
   deploy.resources.reservations.generic_resources[].discrete_resource_spec: { kind: hdd, value: 1 }
-  devices[]: { source: /dev/a }
+  devices[]: { source: /dev/a, target: /dev/a }
   env_file[]: { path: quoted.env }
   extends: { service: other }
   healthcheck: { test: c }

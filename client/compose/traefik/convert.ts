@@ -68,7 +68,7 @@ export function convertTraefikLabels(stack: string, compose: Compose): readonly 
               `router ${name} of another service is not converted: this route would get its requests without its middlewares`,
           );
         notes.push(...gaps, ...foreignGaps);
-        if (router.keys["port"] === undefined) notes.push(`router ${router.name}: the port is a guess, so check it`);
+        if (router.isPortGuessed) notes.push(`router ${router.name}: the port is a guess, so check it`);
         const maintenance = gaps.length + foreignGaps.length > 0 || losesMiddlewares ? { maintenance: "true" } : {};
         return { name: router.name, keys: { ...keys, ...tls, ...maintenance } };
       });

@@ -10,6 +10,8 @@ export interface TraefikLabels {
   /** The names of the TCP and UDP routers. */
   readonly streamRouters: readonly string[];
   readonly isDisabled: boolean;
+  /** The lowest TCP port in `expose` and `ports`, which Traefik uses if the labels set no port. */
+  readonly exposedPort: string | undefined;
 }
 
 /** Also reads the container's labels, because files that were written for docker compose have them there. */
@@ -31,7 +33,14 @@ export function readTraefikLabels(service: Service): TraefikLabels {
     middlewares: readObjects("http\\.middlewares"),
     streamRouters: [...readObjects("(?:tcp|udp)\\.routers").keys()],
     isDisabled: labels.some(([label, value]) => label.toLowerCase() === "traefik.enable" && !isTrue(value)),
+    exposedPort: findExposedPort(service),
   };
+}
+
+function findExposedPort({ expose = [], ports = [] }: Service): string | undefined {
+  return [...expose, ...ports.map(({ target, protocol = "tcp" }) => `${target}/${protocol}`)]
+    .flatMap((port) => /^([1-9]\d*)(?:-\d+)?(?:\/tcp)?$/.exec(port)?.[1] ?? [])
+    .sort((left, right) => Number(left) - Number(right))[0];
 }
 
 /** Traefik ignores the case of its keys. The name of a custom header keeps its case. */

@@ -163,6 +163,8 @@ function convertForwardAuth(
   }
   // The proxy always sets the X-Forwarded headers itself.
   settings.take("forwardauth.trustforwardheader");
+  // This limit protects Traefik's memory, and does not decide who gets access.
+  settings.take("forwardauth.maxresponsebodysize");
   const headers = splitList(settings.take("forwardauth.authresponseheaders")).join();
   return { "forward-auth": value, ...(headers !== "" && { "forward-auth-headers": headers }) };
 }
@@ -181,11 +183,10 @@ function convertHeaders(settings: SettingsReader): RouteKeys | string {
     ifTrue("stspreload", "preload"),
   ];
   const [frameOptions, xssFilter] = [ifTrue("framedeny", "DENY"), ifTrue("browserxssfilter", "1; mode=block")];
-  // Routes redirect to HTTPS and set Vary anyway. With `cors`, they allow every method and header, and also cookies.
+  // Routes redirect to HTTPS and set Vary anyway.
   for (const key of ["forcestsheader", "sslredirect", "addvaryheader", "accesscontrolmaxage"]) take(key);
-  for (const key of ["methods", "headers", "credentials"]) take(`accesscontrolallow${key}`);
   const keys = {
-    cors: splitList(take("accesscontrolalloworiginlist")).join(),
+    cors: convertCors(settings),
     "request-headers": formatHeaders(
       requestHeaders.filter(([name, value]) => `${name}: ${value}`.toLowerCase() !== "x-forwarded-proto: https"),
     ),
@@ -203,6 +204,27 @@ function convertHeaders(settings: SettingsReader): RouteKeys | string {
     ]),
   };
   return Object.fromEntries(Object.entries(keys).filter(([, value]) => value !== ""));
+}
+
+const writeMethods = ["PUT", "PATCH", "DELETE"];
+
+/** `cors` allows every method and header, and also cookies unless the origin is "*". */
+function convertCors(settings: SettingsReader): string {
+  const take = (key: string): readonly string[] => splitList(settings.take(`headers.accesscontrolallow${key}`));
+  const [origins, methods, headers, [credentials]] = [
+    take("originlist").join(),
+    take("methods"),
+    take("headers"),
+    take("credentials"),
+  ];
+  const additions = [
+    ...(origins === "*" || isTrue(credentials) ? [] : ["the visitors' cookies"]),
+    ...(methods.includes("*") || writeMethods.every((method) => methods.includes(method)) ? [] : ["every method"]),
+    ...(headers.includes("*") ? [] : ["every request header"]),
+  ];
+  if (origins !== "" && additions.length > 0)
+    settings.differences.push(`unlike these labels, cors lets the origins use ${additions.join(", and ")}`);
+  return origins;
 }
 
 function formatHeaders(headers: readonly Header[]): string {

@@ -12,8 +12,10 @@ export interface Router {
   /** Whether the router accepts only plain HTTP. */
   readonly isPlain: boolean;
   readonly redirectsToHttps: boolean;
-  /** The keys that describe the connection to the tasks. Lacks the port if the labels do not set it. */
+  /** The keys that describe the connection to the tasks. Lacks the port if the file names no port. */
   readonly keys: RouteKeys;
+  /** Without a port in the labels, Traefik also considers the ports that the image exposes. */
+  readonly isPortGuessed: boolean;
   /** The settings that have no equivalent. */
   readonly gaps: readonly string[];
 }
@@ -38,7 +40,8 @@ export function readRouters(labels: TraefikLabels, middlewares: ReadonlyMap<stri
       middlewares: names,
       isPlain: !hasTls && entryPoints.length > 0 && entryPoints.every((entry) => plainEntryPoint.test(entry)),
       redirectsToHttps: names.some((each) => getMiddlewareType(middlewares.get(each)) === "redirectscheme"),
-      keys: target.keys,
+      keys: { ...(labels.exposedPort !== undefined && { port: labels.exposedPort }), ...target.keys },
+      isPortGuessed: target.keys["port"] === undefined,
       gaps: [
         ...entryPoints
           .filter((entry) => !plainEntryPoint.test(entry) && !secureEntryPoint.test(entry))

@@ -9,9 +9,11 @@ import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
 import { backupLabel } from "../../../model/labels/features/backups.ts";
 import { parseFollowInterval } from "../../../model/labels/features/follow.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { containerNameLabel } from "../../../model/labels/stack.ts";
 import { withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { listConfigs } from "../../../model/release/hold.ts";
 import { releaseLabels } from "../../../model/release/release-command.ts";
+import { listContainerAliases } from "../../../model/service/container-name.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { AuthorizationError, notFoundError, permissionError } from "./errors.ts";
@@ -80,6 +82,8 @@ export function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: S
     throw permissionError(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
   const isLimited = caller.stacks !== undefined && caller.privileged !== true;
   if (isLimited && !isUnchanged) rejectOtherStackResources(caller, spec, rows);
+  else if (isLimited && spec.Labels[containerNameLabel] !== before?.Labels[containerNameLabel])
+    requireOwnAliases(caller, spec, rows);
 }
 
 /**
@@ -213,7 +217,7 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
       const name = spec.TaskTemplate.ContainerSpec.Hostname;
       throw permissionError(caller, `permission to use the DNS name ${name} on a network: ${fix}`);
     }
-    const deniedAlias = Aliases.find(isDenied);
+    const deniedAlias = [...Aliases, ...listContainerAliases(spec.Labels, network?.spec.Labels)].find(isDenied);
     if (deniedAlias === undefined) continue;
     throw permissionError(
       caller,

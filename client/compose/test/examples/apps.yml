@@ -46,12 +46,6 @@ a file sync server with a database and a cron job:
         environment: { <<: *environment, PHP_UPLOAD_LIMIT: 10G }
       cron: { <<: *app, entrypoint: /cron.sh }
     volumes: { db: , html: }
-  warnings:
-    [
-      'services.db.volumes[0]: the volume option "Z" is ignored',
-      'services.app.volumes[0]: the volume option "z" is ignored',
-      'services.cron.volumes[0]: the volume option "z" is ignored',
-    ]
   means:
     services:
       db: { command: ["--transaction-isolation=READ-COMMITTED", "--binlog-format=ROW"] }
@@ -172,7 +166,6 @@ home automation on the host network:
         restart: unless-stopped
         privileged: true
         network_mode: host
-  warnings: ["services.homeassistant.container_name: ignored"]
   means:
     { services: { homeassistant: { network_mode: host, privileged: true, devices: ["/dev/ttyUSB0:/dev/ttyUSB0"] } } }
 

@@ -170,7 +170,6 @@ bridge networks from a single-host file:
     networks:
       app-tier:
         driver: bridge
-  warnings: ["networks.app-tier.driver: bridge is ignored"]
   means: { networks: { app-tier: {} } }
 
 a health check on the command line:

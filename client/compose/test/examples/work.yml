@@ -386,5 +386,4 @@ container_name and expose:
   compose: |
     services:
       app: { image: app, container_name: my-app, expose: ["3000"] }
-  warnings: ["services.app.container_name: ignored", "services.app.expose: ignored"]
   means: { services: { app: { image: app } } }

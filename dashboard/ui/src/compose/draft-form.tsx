@@ -90,7 +90,10 @@ function validateDraft(draft: Draft): readonly Finding[] {
   } catch (error) {
     return getErrorMessage(error)
       .split("\n")
-      .map((message) => ({ severity: "error", message }));
+      .map((message) => ({
+        severity: message.startsWith("warning: ") ? "warning" : "error",
+        message: message.replace(/^warning: /, ""),
+      }));
   }
 }
 

@@ -94,7 +94,7 @@ export function readDraft(
     Promise.resolve(getRegistryAuthHeader(draft, image));
   return {
     request: { stack, compose, disabled, plan, options, getRegistryAuth },
-    warnings: [...warnings, ...loadedCompose.warnings],
+    warnings: [...warnings, ...loadedCompose.warnings, ...loadedCompose.notes],
   };
 }
 

@@ -1,0 +1,77 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { fileURLToPath } from "node:url";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { run as runProcess } from "../../deploy/tools/command.ts";
+import { buildServiceItem } from "../../manager/assign/shared-items.ts";
+import { Cluster } from "../test/cluster.ts";
+import { type Outcome, skein } from "../test/session.ts";
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(`${tmpdir()}/skein-meaning-`);
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const run = (...args: string[]): Promise<Outcome> => skein(args, { host: cluster.host, directory });
+const getService = (key: string) => assertPresent(cluster.world.state.serviceByName(`shop_${key}`), key);
+
+function tryDeploy(file: object): Promise<Outcome> {
+  writeFileSync(`${directory}/compose.yml`, JSON.stringify(file));
+  return run("stack", "deploy", "-d", "--resolve-image=never", "shop");
+}
+
+async function deploy(file: object): Promise<void> {
+  const { exitCode, stderr } = await tryDeploy(file);
+  expect(exitCode, stderr).toBe(0);
+}
+
+test("adds container_name as a DNS name on the stack's own networks, without replacing a task", async () => {
+  await run("network", "create", "--driver=overlay", "shared");
+  const db = { image: "a", networks: ["default", "shared"] };
+  const job = { image: "a", deploy: { mode: "replicated-job" } };
+  const networks = { shared: { external: true } };
+  await deploy({ services: { db, job }, networks });
+  const listTasks = (): readonly string[] => [...cluster.world.state.tasks()].map(({ id }) => id);
+  const before = listTasks();
+  await deploy({
+    services: { db: { ...db, container_name: "My_DB" }, job: { ...job, container_name: "b" } },
+    networks,
+  });
+  expect(listTasks()).toEqual(before);
+  const { state } = cluster.world;
+  const names = ["shop_default", "shared"].map(
+    (name) => buildServiceItem(state, assertPresent(state.networkByName(name), name).id, getService("db"))?.names,
+  );
+  expect(names).toEqual([
+    ["shop_db", "db", "my_db"],
+    ["shop_db", "db"],
+  ]);
+});
+
+test("denies a limited user the container_name of a hidden service on the stack's network", async () => {
+  await deploy({ services: { db: { image: "a" } } });
+  await run("service", "create", "-d", "--no-resolve-image", "--name=vault", "--network=shop_default", "a");
+  cluster.callAs({ name: "ann", role: "deploy", stacks: ["shop"] });
+  expect((await tryDeploy({ services: { db: { image: "a", container_name: "vault" } } })).stderr).toContain(
+    "DNS name vault",
+  );
+});
+
+test("exports tmpfs options", async () => {
+  await deploy({ services: { db: { image: "a", tmpfs: "/run:size=1k,exec" } } });
+  expect((await run("stack", "export", "shop")).stdout).toContain("/run:size=1024,exec");
+});
+
+test("the launcher reads --env-file from a pipe, and does not apply its NODE_OPTIONS", async () => {
+  writeFileSync(`${directory}/compose.yml`, "services: { a: { image: a$PIPED_TAG } }");
+  const launcher = fileURLToPath(new URL("../../bin/skein", import.meta.url));
+  const script = `printf 'PIPED_TAG=:7\\nNODE_OPTIONS=--require missing' | "$0" stack config --env-file /dev/stdin`;
+  expect((await runProcess(["sh", "-c", script, launcher], { directory })).stdout).toContain("image: a:7");
+}, 60_000);

@@ -1,0 +1,44 @@
+import { isUnsetVariableWarning } from "./load/interpolate.ts";
+import type { Diagnostics, SourceLocation } from "./source-location.ts";
+
+/* Turns the recorded diagnostics into the lines that a user reads. */
+
+export function listWarnings(diagnostics: Diagnostics): readonly string[] {
+  return groupByCause(diagnostics.warnings, diagnostics);
+}
+
+/** Returns at most one line. */
+export function listNotes({ harmless }: Diagnostics): readonly string[] {
+  const settings = [...new Set(harmless.map(({ message }) => message))].sort();
+  return settings.length === 0 ? [] : [`these settings have no effect in a stack: ${settings.join(", ")}`];
+}
+
+export function listErrors(diagnostics: Diagnostics): readonly string[] {
+  return groupByCause(diagnostics.errors, diagnostics);
+}
+
+/** Reports a message once if it concerns the same key of several services, or the same variable. */
+function groupByCause(texts: readonly string[], { findings }: Diagnostics): readonly string[] {
+  const groups = Map.groupBy(new Set(texts), (text) => {
+    const finding = findings.get(text);
+    if (finding === undefined) return text;
+    if (isUnsetVariableWarning(finding.message)) return finding.message;
+    const [section, , ...keys] = finding.location.path;
+    if (section !== "services") return text;
+    return `${keys.filter((key) => typeof key === "string").join(".")} ${finding.message}`;
+  });
+  return [...groups.values()].map(
+    (group) => `${group[0]}${formatRepetitions(group.flatMap((text) => findings.get(text)?.location ?? []))}`,
+  );
+}
+
+function formatRepetitions(locations: readonly SourceLocation[]): string {
+  const [first, ...others] = locations;
+  if (first === undefined || others.length === 0) return "";
+  const lines = new Set(
+    others.map(
+      ({ source, path }) => `${source.file === first.source.file ? "" : `${source.file}:`}${source.locate(path).line}`,
+    ),
+  );
+  return ` (also on ${lines.size === 1 ? "line" : "lines"} ${[...lines].join(", ")})`;
+}
