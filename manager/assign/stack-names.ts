@@ -1,6 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
+import { containerNameLabel } from "../../model/labels/stack.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
@@ -55,6 +56,7 @@ function listDefinedNames(service: Service): readonly string[] {
   const names = [
     ...getNetworks({ spec }).flatMap(({ Aliases = [] }) => Aliases),
     ...Array.from({ length: slots }, (_, index) => Hostname.replace(slotTemplate, `${index + 1}`)),
+    spec.Labels[containerNameLabel] ?? "",
     ...(service.composeFile?.names ?? []),
   ];
   return [...new Set(names.filter((name) => /^[\w.-]+$/.test(name)).map((name) => name.toLowerCase()))];
