@@ -15,6 +15,11 @@ export function findOrInstallOauth2Proxy(): Promise<string> {
   return findOrInstall("oauth2-proxy", "oauth2-proxy>=7");
 }
 
+/** Ignores the PATH, because Debian 12's `docker-compose` is the obsolete version 1. */
+export function installDockerCompose(): Promise<string> {
+  return install("docker-compose", "docker-compose>=5");
+}
+
 export function findOrInstallActionlint(): Promise<string> {
   return findOrInstall("actionlint", "actionlint");
 }
@@ -24,15 +29,18 @@ export function findOrInstallShellcheck(): Promise<string> {
 }
 
 async function findOrInstall(name: string, spec: string): Promise<string> {
-  const find = async (program: string): Promise<string> =>
-    (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
-  const installedPath = await find(name);
-  if (installedPath !== "") return installedPath;
+  return (await find(name)) || install(name, spec);
+}
+
+async function find(program: string): Promise<string> {
+  return (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
+}
+
+async function install(name: string, spec: string): Promise<string> {
   const prefix = `${cacheDirectory}/${name}`;
   const binary = `${prefix}/bin/${name}`;
   if (existsSync(binary)) return binary;
-  if ((await find("micromamba")) === "")
-    throw new Error(`failed to find ${name}: put ${name} or micromamba on the PATH`);
+  if ((await find("micromamba")) === "") throw new Error(`failed to install ${name}: put micromamba on the PATH`);
   await run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", spec]);
   return binary;
 }
