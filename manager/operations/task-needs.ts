@@ -5,6 +5,7 @@ import { getServingService, listActiveSpecs } from "../../model/release/hold.ts"
 import {
   describeOutsideData,
   formatVolumeIgnoreLabel,
+  mayHoldData,
   type OutsideData,
   omitIgnoredData,
 } from "../../model/service/outside-data.ts";
@@ -57,7 +58,7 @@ export function findOutsideDataProblem(
   const { spec } = getServingService(service);
   // Without a container to inspect, any writable bind mount may contain data.
   const binds = (hasContainer ? [] : (spec.TaskTemplate.ContainerSpec.Mounts ?? []))
-    .filter((mount) => isHostBind(mount) && mount.ReadOnly !== true && !kernelPaths.test(mount.Source ?? ""))
+    .filter((mount) => isHostBind(mount) && mount.ReadOnly !== true && mayHoldData(mount.Source ?? ""))
     .map(({ Target = "" }): OutsideData => ({ kind: "bind-mount", path: Target }));
   const leftBehind = omitIgnoredData([...data, ...binds], spec);
   if (leftBehind.length === 0) return undefined;
@@ -65,8 +66,6 @@ export function findOutsideDataProblem(
   const label = formatVolumeIgnoreLabel(leftBehind, spec);
   return `${cause}; copy that data out of the container and then move it into a named volume, or accept leaving it with the service label ${label}`;
 }
-
-const kernelPaths = /^\/(proc|sys|dev)(\/|$)/;
 
 /** Every node provides the Docker socket. */
 function isHostBind({ Type, Source }: Mount): boolean {

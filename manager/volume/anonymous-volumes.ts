@@ -18,7 +18,10 @@ export function getAnonymousVolumeWarning(
     .filter(({ Source = "" }) => sources.includes(Source))
     .map(({ Target = "" }) => Target.replace(/\/*$/, "/"));
   const hasBackups = getBackupPolicy(spec) !== undefined;
+  // The mongo image declares this volume, which only config servers use. Backups and moves still detect files in it.
+  const unusedPath = targets.includes("/data/db/") ? "/data/configdb" : undefined;
   const volumes = paths
+    .filter((path) => path !== unusedPath)
     .filter(
       (path) => hasBackups || targets.some((target) => `${path}/`.startsWith(target) || target.startsWith(`${path}/`)),
     )

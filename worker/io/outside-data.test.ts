@@ -46,6 +46,8 @@ test("finds anonymous volumes and writable bind mounts only if they contain a fi
     { ...bind, Destination: "/file.db", Source: `${root}/full/base/rows` },
     { ...bind, Destination: "/read-only", RW: false },
     { ...bind, Destination: "/etc/hosts" },
+    { ...bind, Destination: "/etc/localtime", Source: "/etc/localtime" },
+    { ...bind, Destination: "/zone", Source: "/usr/share/zoneinfo/UTC" },
     { ...bind, Destination: "/host/proc", Source: "/proc" },
   ];
   expect(await find(mounts, "c")).toEqual([

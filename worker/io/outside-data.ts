@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { abortable } from "../../base/io/abortable.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
-import type { OutsideData } from "../../model/service/outside-data.ts";
+import { mayHoldData, type OutsideData } from "../../model/service/outside-data.ts";
 import type { ContainerMount } from "../container.ts";
 import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
@@ -18,9 +18,8 @@ export interface OutsideDataQuery {
   readonly signal: AbortSignal;
 }
 
-/** Skein writes /etc/hosts itself, and the sources are the kernel's interfaces. */
+/** Skein writes /etc/hosts itself. */
 const systemTarget = "/etc/hosts";
-const systemSources = /^\/(proc|sys|dev)(\/|$)/;
 const searchTimeoutMs = 5_000;
 const maxResults = 50;
 
@@ -80,7 +79,7 @@ interface Candidate extends OutsideData {
 function toCandidates({ type, volume = "", source, target, isWritable }: ContainerMount): Candidate[] {
   if (!isWritable) return [];
   if (type === "volume" && isAnonymousVolumeName(volume)) return [{ kind: "anonymous-volume", path: target, source }];
-  const isUserBind = type === "bind" && target !== systemTarget && !systemSources.test(source);
+  const isUserBind = type === "bind" && target !== systemTarget && mayHoldData(source);
   return isUserBind ? [{ kind: "bind-mount", path: target, source }] : [];
 }
 

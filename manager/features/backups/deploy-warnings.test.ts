@@ -17,6 +17,7 @@ test("warns about the writable bind mounts of a service with backups until a lab
   const mounts: readonly Mount[] = [
     { Type: "bind", Source: "/opt/uploads", Target: "/uploads" },
     { Type: "bind", Source: "/opt/config", Target: "/config", ReadOnly: true },
+    { Type: "bind", Source: "/etc/localtime", Target: "/etc/localtime" },
     { Type: "bind", Source: "/var/run/docker.sock", Target: "/var/run/docker.sock" },
   ];
   expect(getBackupWarnings(createSpec([backedUp], mounts))).toEqual([expect.stringMatching(/ignore=\/uploads$/)]);
@@ -38,6 +39,8 @@ test("warns when a dump could not be restored because the service has several vo
 test.each([
   ["/var/lib/db/data", [], true],
   ["/var/lib", [], true],
+  ["/data/configdb", [backedUp], true],
+  ["/data/configdb", [backedUp, "volume+=mongo:/data/db"], false],
   ["/var/lib/db2", [], false],
   ["/var/lib/db2", [backedUp], true],
   ["/var/lib/db2", [backedUp, "skein.volume-ignore=/var/lib/db2"], false],

@@ -2,6 +2,7 @@ import { getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import {
   formatVolumeIgnoreLabel,
   listPaths,
+  mayHoldData,
   type OutsideData,
   omitIgnoredData,
 } from "../../../model/service/outside-data.ts";
@@ -10,15 +11,12 @@ import { describeAmbiguousDump, findDumpSources } from "./restore-plan.ts";
 
 /* Warns at deploy time about data that a service's backups would not protect. */
 
-/** Sockets, devices and the kernel's interfaces hold no data. */
-const nonDataSources = /\.sock$|^\/(proc|sys|dev)(\/|$)/;
-
 /** Returns the warnings that follow from the spec alone. */
 export function getBackupWarnings(spec: ServiceSpec): readonly string[] {
   const policy = getBackupPolicy(spec);
   if (policy === undefined) return [];
   const mounts = (spec.TaskTemplate.ContainerSpec.Mounts ?? [])
-    .filter(({ Type, ReadOnly, Source = "" }) => Type === "bind" && ReadOnly !== true && !nonDataSources.test(Source))
+    .filter(({ Type, ReadOnly, Source = "" }) => Type === "bind" && ReadOnly !== true && mayHoldData(Source))
     .map(({ Target = "" }): OutsideData => ({ kind: "bind-mount", path: Target }));
   const data = omitIgnoredData(mounts, spec);
   const fix = `use a named volume, make the mount read-only, or set the label ${formatVolumeIgnoreLabel(data, spec)}`;

@@ -25,6 +25,8 @@ export class DumpDestinations {
     readonly path: string | undefined;
   }[];
   readonly #filesBefore = new Map<string, ReadonlySet<string>>();
+  /** A database deletes its temporary files at shutdown, but the running service has them. */
+  readonly #entriesWhileRunning = new Map<string, readonly Entry[]>();
 
   constructor({ volumes, dump }: RestoreJob, directories: readonly string[]) {
     this.#volumes = volumes.flatMap(({ name }, index) => {
@@ -43,6 +45,8 @@ export class DumpDestinations {
   /** Calls `stop`, during which an in-memory database may save the loaded data, or overwrite the restored files. */
   async checkAcrossShutdown(dumpBytes: number, stop: () => Promise<void>): Promise<void> {
     const loaded = await this.#listChangedFiles();
+    for (const { name, directory } of this.#volumes)
+      this.#entriesWhileRunning.set(name, (await listTopLevels(directory)).entries);
     await stop();
     for (const [name, files] of await this.#listChangedFiles()) {
       if (files.length === 0)
@@ -75,7 +79,8 @@ export class DumpDestinations {
     const paths: string[] = [];
     for (const { name, directory, path } of this.#volumes) {
       if (path === undefined || (await engine.volume(name)) === undefined) continue;
-      const missing = await findMissingEntries(await getMountPoint(engine, name), directory);
+      const whileRunning = this.#entriesWhileRunning.get(name) ?? [];
+      const missing = await findMissingEntries(await getMountPoint(engine, name), directory, whileRunning);
       paths.push(...(missing.length > maxNamedFiles ? [path] : missing.map((entry) => posix.join(path, entry))));
     }
     return paths;
@@ -86,6 +91,8 @@ const maxFiles = 200_000;
 const maxChangedFiles = 1_000;
 const maxNamedFiles = 10;
 const maxDepth = 4;
+/** Database shells create these in the home directory, which is often the volume. */
+const clientDirectories = [".cache", ".mongodb"];
 
 interface Entry {
   /** Relative to the volume. */
@@ -95,10 +102,10 @@ interface Entry {
 }
 
 /**
- * Compares two versions of a volume down to the database's directory, which is the first directory that contains more
+ * Lists the entries of a volume down to the database's directory, which is the first directory that contains more
  * than a single subdirectory. A database names the files below that level differently after each load.
  */
-async function findMissingEntries(current: string, restored: string): Promise<readonly string[]> {
+async function listTopLevels(restored: string): Promise<{ parents: readonly string[]; entries: readonly Entry[] }> {
   const parents = ["."];
   let entries = await listEntries(restored, 1);
   for (; parents.length < maxDepth; entries = await listEntries(restored, parents.length)) {
@@ -106,10 +113,20 @@ async function findMissingEntries(current: string, restored: string): Promise<re
     if (only?.isDirectory !== true || more !== undefined) break;
     parents.push(only.path);
   }
-  const known = new Set(entries.map(getFamily));
+  return { parents, entries };
+}
+
+async function findMissingEntries(
+  current: string,
+  restored: string,
+  whileRunning: readonly Entry[],
+): Promise<readonly string[]> {
+  const { parents, entries } = await listTopLevels(restored);
+  const known = new Set([...entries, ...whileRunning].map(getFamily));
   return (await listEntries(current, parents.length))
     .filter((entry) => parents.includes(posix.dirname(entry.path)) && !entry.isEmpty && !known.has(getFamily(entry)))
     .map(({ path }) => path)
+    .filter((path) => !clientDirectories.includes(posix.basename(path)))
     .sort();
 }
 

@@ -5,6 +5,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -216,6 +217,18 @@ describe("restore", () => {
         dump: { snapshot: toSnapshot(report), command: "load" },
       } as const;
       expect([report.commandError, (await node.run(job)).commandError]).toEqual(["error: a", "error: a"]);
+    });
+
+    test("is compared with the volume, ignoring the files that the database deletes at shutdown", async () => {
+      const load = await prepareLoad();
+      const temporary = ["ibtmp1", "ddl_recovery.log"];
+      write("data", [...temporary, ".mongodb/mongosh/history", "photo.jpg"]);
+      const signal = node.engine.signal.bind(node.engine);
+      node.engine.signal = (...args) => {
+        for (const file of temporary) rmSync(node.path(staged.stagingName, file));
+        return signal(...args);
+      };
+      expect((await load(["rows", ...temporary])).otherFiles).toEqual(["/data/photo.jpg"]);
     });
 
     test("is compared with the volume, ignoring the files that a running database adds", async () => {
