@@ -15,6 +15,8 @@ export interface ContainerStatus {
   readonly error: string;
   readonly outOfMemory: boolean;
   readonly health: Health;
+  /** Set if `health` is "starting" because no health check has passed since the container was paused. */
+  readonly isUncheckedSincePause?: true;
   /** The output of the last failed health check. Absent until the container has been inspected. */
   readonly failedHealthCheck?: string;
   /** The signal that is used to stop the process. It comes from the spec or the image. */

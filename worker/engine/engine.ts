@@ -127,6 +127,8 @@ export interface ExecRequest {
    * delivered.
    */
   readonly onOutput?: (chunk: Uint8Array) => Promise<void>;
+  /** Called once the command's process exists, or has failed to start. */
+  readonly onStart?: () => void;
   readonly signal: AbortSignal;
 }
 

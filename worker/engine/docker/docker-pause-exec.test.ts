@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
-import { Readable } from "node:stream";
+import { PassThrough, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { DockerEngine } from "./client.ts";
@@ -15,7 +15,7 @@ import { DockerEngine } from "./client.ts";
 async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
   const directory = mkdtempSync(`${tmpdir()}/skein-engine-`);
   const socket = `${directory}/engine.sock`;
-  const state = { isPaused: false, command: [] as string[], exitCode: null as number | null };
+  const state = { isPaused: false, pid: 0, command: [] as string[], exitCode: null as number | null };
   const server = createServer(async (request, response) => {
     const body = await text(request);
     const action = request.url?.split("/").at(-1);
@@ -23,7 +23,7 @@ async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
     if (action === "exec") state.command = JSON.parse(body).Cmd;
     if (action !== "pause" && action !== "unpause")
       return void response.end(
-        JSON.stringify({ Id: "e1", Running: state.exitCode === null, ExitCode: state.exitCode, Pid: 0 }),
+        JSON.stringify({ Id: "e1", Running: state.exitCode === null, ExitCode: state.exitCode, Pid: state.pid }),
       );
     if (state.isPaused === (action === "pause"))
       return void response
@@ -97,6 +97,41 @@ test("exec reports the first error that a successful command has printed", async
     exitCode: 0,
     errorLine: "ERROR: b",
   });
+});
+
+test.each([
+  ["5 document(s) restored successfully. 0 document(s) failed to restore.", false],
+  ["finished restoring jobs.failed (5 documents, 0 failures)", false],
+  ["loaded: 5, failed: 0", false],
+  ["5 document(s) restored successfully. 10 document(s) failed to restore.", true],
+  ["Failed: no server. 0 document(s) failed to restore.", true],
+  ["error restoring jobs.done", true],
+  ["worker 0 failed", true],
+  ["write failed: 0 bytes written", true],
+])("exec decides whether %j is an error", async (line, isError) => {
+  const { engine } = await startEngine();
+  const { errorLine } = await engine.exec("c1", {
+    command: `echo '${line}' >&2`,
+    signal: new AbortController().signal,
+  });
+  expect(errorLine).toBe(isError ? line : undefined);
+});
+
+test("exec reports the start once the process exists, although it has printed nothing", async () => {
+  const { engine, server, state } = await startEngine();
+  let inspections = 0;
+  server.on("request", ({ url }) => {
+    if (url?.endsWith("/json") && ++inspections === 3) state.pid = 1;
+  });
+  const input = new PassThrough();
+  const onStart = (): void => void input.end(`pid ${state.pid}`);
+  const { messages } = await engine.exec("c1", {
+    command: "cat",
+    input,
+    onStart,
+    signal: new AbortController().signal,
+  });
+  expect(messages).toBe("pid 1");
 });
 
 test("a container is unpaused when its time limit expires", async () => {

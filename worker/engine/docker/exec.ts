@@ -16,7 +16,11 @@ import type { ExecRequest, ExecResult } from "../engine.ts";
 const execWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
 /** Counts the input that the command has left. The client cannot, because the engine buffers the input. */
 const inputWrapperScript = 'sh -c "$1" || exit; printf "%s%s" "$2" "$({ tr -d "\\000" | wc -c; } 2>/dev/null)"';
-const errorLinePattern = /^.*(\b(error|fatal|failed)\b|: not found|command not found).*$/im;
+const errorPattern = /\b(error|fatal|failed)\b|: not found|command not found/i;
+/** A summary such as mongorestore's "0 document(s) failed to restore". */
+const zeroFailuresPattern = /(^|[.,;:] )0 (\w+(s|\(s\)) )?(failed|error\(s\))|\bfailed[:=] ?0(?=[,;)]|\.?\s*$)/gi;
+/** The MongoDB tools print the name of each collection, such as "jobs.failed". */
+const collectionPattern = /\b(restoring|dumping|writing|metadata for|collection) `?[\w-]+\.\S+/g;
 const maxMessageBytes = 2_000;
 const exitPollMs = 20;
 
@@ -30,7 +34,7 @@ interface ExecInspection {
 export async function execInContainer(
   { http, socketPath }: { readonly http: DockerHttp; readonly socketPath: string },
   containerId: string,
-  { command, input, onOutput, signal }: ExecRequest,
+  { command, input, onOutput, onStart, signal }: ExecRequest,
 ): Promise<ExecResult> {
   const endMarker = Buffer.from(onOutput === undefined ? "" : randomUUID());
   const countMarker = randomUUID();
@@ -55,6 +59,10 @@ export async function execInContainer(
   try {
     signal.throwIfAborted();
     input?.pipe(socket);
+    // The engine upgrades the connection before it starts the process, and reports a failed start as output.
+    while (onStart !== undefined && socket.readable && socket.readableLength === 0 && isStarting(await inspect()))
+      await wait(exitPollMs, signal);
+    onStart?.();
     const { messages, errorLine, isComplete } = await readOutput(socket, endMarker, onOutput);
     let status = await inspect();
     for (; status.Running || status.ExitCode === null; status = await inspect()) await wait(exitPollMs, signal);
@@ -80,6 +88,10 @@ export async function execInContainer(
     input?.unpipe(socket);
     socket.destroy();
   }
+}
+
+function isStarting({ Pid, ExitCode }: ExecInspection): boolean {
+  return Pid === 0 && ExitCode === null;
 }
 
 async function readOutput(
@@ -126,7 +138,12 @@ async function readOutput(
 }
 
 function findErrorLine(text: string): string | undefined {
-  return errorLinePattern.exec(text)?.[0].slice(0, 300);
+  const isError = (line: string): boolean =>
+    errorPattern.test(line.replace(zeroFailuresPattern, " ").replace(collectionPattern, " "));
+  return text
+    .split(/[\r\n]/)
+    .find(isError)
+    ?.slice(0, 300);
 }
 
 function startExec(socketPath: string, path: string, signal: AbortSignal): Promise<Socket> {

@@ -138,7 +138,8 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
     exitCode: State.ExitCode,
     error: State.Error,
     outOfMemory: State.OOMKilled,
-    health: isUnhealthyFromPause(response) ? "starting" : parseHealth(State.Health?.Status),
+    health: parseHealth(State.Health?.Status),
+    ...(isUnhealthyFromPause(response) && { health: "starting", isUncheckedSincePause: true }),
     ...(failedCheck !== undefined && {
       failedHealthCheck: failedCheck.Output.trim() || `exit code ${failedCheck.ExitCode}, and no output`,
     }),

@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { BackupJob, VolumesJob } from "../../../model/backup/job.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
@@ -34,6 +34,21 @@ const summary = `echo '{"message_type":"summary","snapshot_id":"0123abcd"}'`;
 const hangInFinalPass = (): void => fakeBackup(`[ -n "$first" ] || exec sleep 600; ${summary}; exit 0`);
 
 describe("volumes", () => {
+  test("does not pause a starting task until it is healthy", async () => {
+    fakeBackup(`${summary}; exit 0`);
+    const { engine } = node;
+    engine.setHealth("db", "starting");
+    const inspect = engine.inspect.bind(engine);
+    engine.inspect = async (id) => {
+      const status = await inspect(id);
+      engine.calls.push(`${status?.health}`);
+      engine.setHealth("db", "healthy");
+      return status;
+    };
+    expect((await node.run(paused())).state).toBe("complete");
+    expect(engine.calls.slice(-4)).toEqual(["starting", "healthy", "pause db", "unpause db"]);
+  });
+
   test("marks only the snapshot taken during the pause as complete, and lets plain restic restore it with the root directory's metadata", async () => {
     chmodSync(node.path("data"), 0o710);
     if (hasMountNamespaces) chownSync(node.path("data"), 999, 998);
@@ -281,4 +296,26 @@ describe("restic", () => {
     fakeBackup(`${retries}; echo 'Fatal: context canceled' >&2; exit 1`);
     expect((await node.run(live)).error).toBe(`restic backup failed with exit code 1: ${cause}; context canceled`);
   });
+});
+
+test("starts a dump after another feature's pause, and allows the next pause while the dump runs", async () => {
+  const { signal } = new AbortController();
+  const { pauseQueue, containerId } = node;
+  const events: string[] = [];
+  const pauseEnd = Promise.withResolvers<void>();
+  void pauseQueue.run(containerId, signal, () => pauseEnd.promise);
+  const queued = vi.spyOn(pauseQueue, "run");
+  node.engine.onExec = async ({ onStart, onOutput }) => {
+    events.push("dump");
+    onStart?.();
+    await pauseQueue.run(containerId, signal, async () => events.push("next pause"));
+    await onOutput?.(Buffer.from("rows"));
+    return { exitCode: 0, messages: "" };
+  };
+  const report = node.run(dump());
+  await vi.waitFor(() => expect(queued).toHaveBeenCalled(), { timeout: 60_000 });
+  events.push("unpause");
+  pauseEnd.resolve();
+  expect((await report).state).toBe("complete");
+  expect(events).toEqual(["unpause", "dump", "next pause"]);
 });

@@ -16,7 +16,7 @@ export async function backUpDump(job: DumpJob, repository: Repository, context: 
       bytes += chunk.length;
       return write(chunk);
     };
-    const exit = await context.engine.exec(containerId, { command: job.command, onOutput, signal });
+    const exit = await context.leases.execBetweenPauses(containerId, { command: job.command, onOutput, signal });
     requireSuccessfulExit("dump", exit);
     // A pipeline or list has only the exit code of its last command, and many images have a shell without `pipefail`.
     if (/[|;\n]/.test(job.command.trim())) commandError = exit.errorLine;

@@ -3,6 +3,7 @@ import { awaitAll } from "../../../base/io/parallel.ts";
 import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { Semaphore } from "../../io/executor/semaphore.ts";
+import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { prepareBackup } from "./checks.ts";
@@ -78,6 +79,8 @@ async function copyVolumes(
 
   const findContainers = (): readonly string[] =>
     (job.pause?.taskIds ?? []).flatMap((id) => context.findContainer(id) ?? []);
+  // The engine limits the duration of a start. A long health check interval, however, must not prevent backups.
+  while ((await waitForHealthChecks(context, findContainers(), signal)) === "starting") signal.throwIfAborted();
   const firstPassSources = liveSources.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
   const firstPass =
     findContainers().length === 0

@@ -10,6 +10,7 @@ import {
 import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
+import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
@@ -42,9 +43,10 @@ export class StandbySource {
     this.#leases = leases;
   }
 
-  async stage({ id, names, serviceId }: Operation<"stage">, signal: AbortSignal): Promise<StageReport> {
+  async stage(operation: Operation<"stage">, signal: AbortSignal): Promise<StageReport> {
+    const { id, names, serviceId } = operation;
     const { engine } = this.#host;
-    await this.#listWriters(names, serviceId);
+    const { running } = await this.#listWriters(names, serviceId);
     if ((await findStorage(engine, id)) === undefined) {
       this.#snapshots.clear();
       this.#capture = undefined;
@@ -68,6 +70,8 @@ export class StandbySource {
     };
     const fingerprints = volumes.map(({ scan }) => scan.listing.fingerprint).join();
     if (this.#capture?.fingerprints === fingerprints) return { ...report, unchangedSince: this.#capture.id };
+    // Scan again after a wait, because the pause has to copy every file that has changed since the scan.
+    if (await this.#waitUntilPausable(running, signal)) return await this.stage(operation, signal);
     this.#capture = undefined;
     try {
       const storage = await createStorage(engine, id);
@@ -94,6 +98,8 @@ export class StandbySource {
       }),
     );
     const writers = await this.#listWriters(names, serviceId);
+    // A backup may have paused the task since `stage`, or a new task may have started.
+    if (await this.#waitUntilPausable(writers.running, signal)) return await this.capture(operation, signal);
     let pausedAt: number | undefined;
     const getPausedMs = (): number =>
       pausedAt === undefined || writers.running.length === 0 ? 0 : Math.ceil(clock.monotonic() - pausedAt);
@@ -157,6 +163,17 @@ export class StandbySource {
     for (const oldId of [...this.#sentVersions.keys()].slice(0, -2)) this.#sentVersions.delete(oldId);
     for (const name of names) await this.#getSnapshot(name).releaseBusyFiles(getSubdirectory(storage, name), signal);
     return null;
+  }
+
+  /** Returns true if it had to wait. The writers may then have changed. */
+  async #waitUntilPausable(containerIds: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const result = await waitForHealthChecks(this.#host, containerIds, signal);
+    if (result === "starting") throw precondition("the task cannot be paused until its first health check has passed");
+    if (result === "unchecked")
+      throw precondition(
+        "the task cannot be paused again until a health check has passed: shorten the health check's interval, or raise skein.standby",
+      );
+    return result === "waited";
   }
 
   #getSnapshot(name: string): VolumeSnapshot {

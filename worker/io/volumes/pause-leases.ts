@@ -3,7 +3,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
-import type { Engine, Pause } from "../../engine/engine.ts";
+import type { Engine, ExecRequest, ExecResult, Pause } from "../../engine/engine.ts";
 
 export interface LeaseStore {
   /** The IDs of the containers that may be paused. */
@@ -59,6 +59,20 @@ export class PauseLeases {
         ? this.#runPaused(containerIds, limits, work)
         : this.#queue.run(id, limits.signal, () => queueFor(others));
     return await queueFor([...new Set(containerIds)].sort());
+  }
+
+  /** Starts a command between two pauses, because the engine rejects it during a pause. Later pauses are harmless. */
+  execBetweenPauses(containerId: string, request: ExecRequest): Promise<ExecResult> {
+    return new Promise((resolve, reject) => {
+      const start = (): Promise<void> =>
+        new Promise((onStart) => {
+          void this.#engine
+            .exec(containerId, { ...request, onStart })
+            .then(resolve, reject)
+            .then(onStart);
+        });
+      this.#queue.run(containerId, request.signal, start).catch(reject);
+    });
   }
 
   async #runPaused<Result>(

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { promisify } from "node:util";
 import { asId, type TaskId } from "../../../../base/id.ts";
+import { KeyedQueue } from "../../../../base/io/keyed-queue.ts";
 import { realClock } from "../../../../base/io/real.ts";
 import type { BackupJob, JobReport, Snapshot } from "../../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../../model/backup/target.ts";
@@ -17,6 +18,7 @@ import { createFastRepository } from "./fast-repository.ts";
 export class BackupNode {
   readonly directory = mkdtempSync(`${tmpdir()}/skein-backup-`);
   readonly engine = new MemoryEngine();
+  readonly pauseQueue = new KeyedQueue();
   readonly taskId: TaskId = asId("db");
   readonly task = taskWith("db", { Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] });
   access: RepositoryAccess = {
@@ -122,6 +124,7 @@ export class BackupNode {
   #createRunner(): BackupRunner {
     return new BackupRunner({
       engine: this.engine,
+      pauseQueue: this.pauseQueue,
       clock: realClock,
       directory: `${this.directory}/state`,
       secretDirectory: `${this.directory}/secrets`,
