@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { type Outcome, skein } from "../test/session.ts";
 import { type Stub, startStub } from "../test/stub.ts";
 import type { Json } from "../test/stub-state.ts";
@@ -224,4 +225,31 @@ test("`backup ls` warns if the list may be incomplete", async () => {
   respond({ snapshots: { Backups: [backup], Warnings: ["failed to read w2"] } });
   expect(await run("backup ls -q db")).toEqual({ exitCode: 0, stdout: "b1\n", stderr: "Warning: failed to read w2\n" });
   expect(stub.requests.at(-1)?.call).toContain("warnings=true");
+});
+
+test("`backup prune --dry-run` lists the expired backups, and fails if the managers cannot select them", async () => {
+  respond({ snapshots: { Backups: [{ ...backup, ID: "b2" }, backup], Expired: ["b1"], Warnings: [] } });
+  expect((await run("backup prune --dry-run db")).stdout).toBe(
+    "Would remove backup b1 of db.1 from 2026-03-01T09:00:00Z\nBackups to remove: 1 of 2\n",
+  );
+  respond({ snapshots: [backup] });
+  expect(await run("backup prune --dry-run db")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("upgrade"),
+  });
+  expect(stub.writes()).toEqual([]);
+});
+
+test.each([
+  ["backup restore --detach db", "n\n", 0],
+  ["backup restore --detach db", "y\n", 1],
+  ["backup prune --detach db", "", 0],
+  ["backup prune --detach --yes db", "", 1],
+])("`%s` with piped output and the terminal input %j starts %i runs", async (line, reply, count) => {
+  const started = { Plan, Runs: ["r1"], Warnings: [] };
+  respond({ restore: started, prune: started });
+  vi.spyOn(process, "stdin", "get").mockReturnValue(Object.assign(Readable.from([reply]), { isTTY: true }));
+  onTestFinished(() => void vi.restoreAllMocks());
+  expect((await run(line)).exitCode).toBe(1 - count);
+  expect(stub.writes().filter(({ body }) => body.DryRun !== true)).toHaveLength(count);
 });

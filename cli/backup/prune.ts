@@ -1,8 +1,11 @@
+import { type BackupListReply, requireExpiredBackups, toBackupList } from "../../client/compat/responses.ts";
+import { escapeLine } from "../../client/text/escape.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
-import { command, createUsageError } from "../command.ts";
+import { type Context, command, createUsageError } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
-import { printWarnings, runFlags, waitForRuns } from "./wait.ts";
+import { formatRunTarget, printWarnings, runFlags, waitForRuns } from "./wait.ts";
 
 const usage = "backup prune [OPTIONS] [SERVICE]";
 
@@ -24,6 +27,8 @@ export const prune = command({
     "include-recent": boolFlag("Apply the retention policy to recent and manual backups too"),
     cluster: boolFlag("Remove backups of the cluster state"),
     target: stringFlag("Backup target to use with --cluster"),
+    "dry-run": boolFlag("List the backups that would be removed, without removing them"),
+    yes: yesFlag,
     ...runFlags,
   },
   arguments: { min: 0, max: 1 },
@@ -31,6 +36,14 @@ export const prune = command({
     const { cluster = false, target } = values;
     if (cluster === (service !== undefined) || cluster !== (target !== undefined))
       throw createUsageError("skein: specify either a service, or both --cluster and --target", usage, 1);
+    const includesRecent = values["include-recent"] === true;
+    if (values["dry-run"] === true) {
+      const prune = includesRecent ? "recent" : "expired";
+      return await printExpiredBackups(context, { service, target, cluster: cluster ? "true" : undefined, prune });
+    }
+    const scope = includesRecent ? ", including recent and manual backups" : "";
+    const summary = `This permanently removes the expired backups of ${service ?? "the cluster state"}${scope}. To list them, use --dry-run.`;
+    await confirmDataLoss(context, { yes: values.yes, summary });
     const path = `/skein/v1/${cluster ? "backups/targets" : "services"}/${encodeURIComponent(service ?? target ?? "")}/prune`;
     const body: RunRequest = optionalField("IncludeRecent", values["include-recent"]);
     const { Runs, Warnings } = await context.api.post<RunResponse>(path, { body });
@@ -38,3 +51,19 @@ export const prune = command({
     return await waitForRuns(context, Runs, values);
   },
 });
+
+async function printExpiredBackups(
+  context: Context,
+  query: Readonly<Record<string, string | undefined>>,
+): Promise<number> {
+  const { api, terminal } = context;
+  const list = toBackupList(await api.get<BackupListReply>("/skein/v1/backups/snapshots", query));
+  const expired = requireExpiredBackups(list);
+  for (const backup of expired)
+    terminal.printLine(
+      escapeLine(`Would remove backup ${backup.ID} of ${formatRunTarget(backup)} from ${backup.CreatedAt}`),
+    );
+  terminal.printLine(`Backups to remove: ${expired.length} of ${list.Backups.length}`);
+  printWarnings(context, list.Warnings);
+  return 0;
+}

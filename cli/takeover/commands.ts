@@ -2,6 +2,7 @@ import { ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, durationFlag, type FlagValues } from "../flag.ts";
 import { checkInstallation, checkNewNode, throwIfProblems } from "../machine/checks.ts";
 import { inspectHosts } from "../machine/facts.ts";
@@ -76,6 +77,7 @@ export const start = command({
     ...planFlags,
     ...timeoutFlags,
     "with-registry-auth": boolFlag("Send this computer's registry credentials to Skein"),
+    yes: boolFlag("Do not prompt for confirmation of --discard-anonymous-volumes", "y"),
   },
   arguments: { min: 1 },
   run: async (context, values, names) => {
@@ -129,21 +131,30 @@ export const finish = command({
     ["skein takeover finish root@203.0.113.1", "Remove the Swarm"],
     ["skein takeover finish --password-stdin admin@m1", "Read the sudo password from stdin"],
   ],
-  flags: loginFlags,
+  flags: {
+    ...loginFlags,
+    "dry-run": boolFlag("Run the checks and list the nodes, without removing Swarm"),
+    yes: yesFlag,
+  },
   arguments: { min: 1 },
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
+    const hostnames = takeover.members.map(({ hostname }) => hostname).join(", ");
+    const summary = `Finishing removes Docker Swarm from ${hostnames}. Afterwards, \`skein takeover back\` is no longer possible.`;
     if (!isSwarmRemoved(takeover.state)) {
+      await requireFinishable(takeover, names);
+      await checkFinish(takeover);
+    }
+    if (values["dry-run"] === true) {
+      context.terminal.printLine(isSwarmRemoved(takeover.state) ? describePhase(takeover.state.phase, names) : summary);
+      return 0;
+    }
+    if (!isSwarmRemoved(takeover.state)) {
+      await confirmDataLoss(context, { yes: values.yes, summary });
       // Hold the lock only while recording that the takeover is being finished. The lock cannot be held longer, because
       // it is stored in Docker Swarm, which the later steps remove.
       await runWithLock(takeover, "finish", async () => {
-        if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase, names));
-        const container = await findContainer(takeover, (side) => side === "Swarm");
-        if (container !== undefined)
-          throw new CliError(
-            `${container}. Finishing the takeover would remove that container. Move that service to Skein, and remove it from Swarm`,
-          );
-        await checkFinish(takeover);
+        await requireFinishable(takeover, names); // Another command may have run during the prompt.
         const nodes = takeover.members.map(({ id, host }) => [id, { ssh: host.name, isActive: false }]);
         await takeover.save({ phase: "finishing", nodes: Object.fromEntries(nodes) });
       });
@@ -159,6 +170,15 @@ export const finish = command({
     return 0;
   },
 });
+
+async function requireFinishable(takeover: Takeover, names: readonly string[]): Promise<void> {
+  if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase, names));
+  const container = await findContainer(takeover, (side) => side === "Swarm");
+  if (container !== undefined)
+    throw new CliError(
+      `${container}. Finishing the takeover would remove that container. Move that service to Skein, and remove it from Swarm`,
+    );
+}
 
 type Phase = TakeoverState["phase"];
 
@@ -334,9 +354,11 @@ async function inspect(context: Context, takeover: Connection, values: FlagValue
 async function getPreparationSteps(
   context: Context,
   takeover: Connection,
-  values: FlagValues<typeof planFlags> & { readonly "with-registry-auth": boolean | undefined },
+  values: FlagValues<typeof planFlags> & Readonly<Record<"with-registry-auth" | "yes", boolean | undefined>>,
 ): Promise<readonly Step[]> {
   const { catalog, snapshot, machines, plan } = await inspect(context, takeover, values);
+  if (values["discard-anonymous-volumes"] === true)
+    await confirmDataLoss(context, { yes: values.yes, summary: "The data in anonymous volumes will be lost." });
   const encrypt = snapshot.networks.some(({ Options }) => Object.hasOwn(Options ?? {}, "encrypted"));
   const create: ServiceCreator = async (spec) => {
     const { Image } = spec.TaskTemplate.ContainerSpec;

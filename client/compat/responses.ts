@@ -57,3 +57,9 @@ export type BackupListReply = BackupList | readonly BackupSummary[];
 export function toBackupList(reply: BackupListReply): BackupList {
   return "Backups" in reply ? reply : { Backups: reply, Warnings: [] };
 }
+
+/** Older managers ignore `prune`. Their reply must not be mistaken for a prune that removes nothing. */
+export function requireExpiredBackups({ Backups, Expired }: BackupList): readonly BackupSummary[] {
+  if (Expired === undefined) throw new CliError("the managers do not support --dry-run: upgrade Skein on the managers");
+  return Backups.filter(({ ID }) => Expired.includes(ID));
+}

@@ -104,6 +104,8 @@ export interface BackupSummary {
 /** The response of `GET /skein/v1/backups/snapshots` with `warnings=true`. Older versions ignore that parameter. */
 export interface BackupList {
   readonly Backups: readonly BackupSummary[];
+  /** With `prune=expired` or `prune=recent`, the IDs of the backups that such a prune would remove. */
+  readonly Expired?: readonly string[];
   /** The reasons why the list may be incomplete. */
   readonly Warnings: readonly string[];
 }

@@ -402,3 +402,22 @@ test("records the requests in the audit log, and reveals no secret in any respon
   const text = audit + JSON.stringify(responses) + cluster.logs;
   for (const secret of ["s3cr3t", key, polls[0]?.repository.password]) expect(text).not.toContain(secret);
 });
+
+test("previews exactly the backups that a prune then removes", async () => {
+  node.volumes.set("logs_data", 1);
+  const labels = { "skein.backup.to": "offsite", "skein.backup.keep": "1l" };
+  await follower.request("POST", "/services/create", createSpec("logs", "logs_data", labels));
+  await until("the task", async () => {
+    const { body } = await follower.request("GET", `/tasks?filters=${encodeURIComponent('{"service":["logs_db"]}')}`);
+    return body[0]?.Status.State === "running";
+  });
+  const complete = async (action: string, body?: object) =>
+    (await waitForRun((await post(`/services/logs_db/${action}`, body)).body.Runs[0])).ID;
+  const [older, newer] = [await complete("backup"), await complete("backup")];
+  const preview = (mode: string) => get(`/backups/snapshots?service=logs_db&prune=${mode}`);
+  expect((await preview("all")).message).toContain("invalid prune");
+  expect((await preview("expired")).Expired).toEqual([]);
+  expect((await preview("recent")).Expired).toEqual([older]);
+  await complete("prune", { IncludeRecent: true });
+  expect(await preview("recent")).toMatchObject({ Backups: [{ ID: newer }], Expired: [] });
+});

@@ -121,6 +121,7 @@ it("moves the services again if the direction of the takeover is reversed partwa
 
 it("restarts no task when `takeover finish` is interrupted after every step", async () => {
   const tasks = await lab.listTasks();
+  expect(await run("finish --dry-run")).toContain("Finishing removes Docker Swarm from m1");
   for (const step of ["Removing the workers", "Removing the managers"]) await run("finish", step);
   await run("finish");
   for (const host of lab.hosts)

@@ -7,6 +7,7 @@ import {
   type BackupRun,
   type BackupSchedule,
   getOldestReplicaTime,
+  getRunSubject,
   getScheduleId,
   type RunStep,
 } from "../../../../model/backup/run.ts";
@@ -23,6 +24,7 @@ import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
+import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.ts";
 import { listKnownRepositories } from "../known-repositories.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 import {
@@ -145,18 +147,41 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
     const reason = `${caller.name} is limited to specific stacks: cluster state backups require a grant without --stack`;
     throw new SkeinError("FORBIDDEN", { reason });
   }
+  const prune = query.get("prune");
+  if (prune !== null && prune !== "expired" && prune !== "recent")
+    throw new SkeinError("BAD_REQUEST", { reason: 'invalid prune: specify "expired" or "recent"' });
   const listing =
     key === undefined
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
-  if (!parseLenientBoolean(query, "warnings")) return json(200, Backups);
+  if (!parseLenientBoolean(query, "warnings") && prune === null) return json(200, Backups);
   const Warnings = [
     describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
     describeRemovedServices(listing) ?? [],
   ].flat();
-  return json(200, { Backups, Warnings } satisfies BackupList);
+  const preview = prune !== null && { Expired: previewPrune(manager, listing, key, prune === "recent") };
+  return json(200, { Backups, ...preview, Warnings } satisfies BackupList);
+}
+
+/** Returns the IDs of the backups that a prune would remove now. */
+function previewPrune(
+  manager: ManagerBackend,
+  { target, backups, idsByNode }: BackupListing,
+  key: string | undefined,
+  includesRecent: boolean,
+): readonly string[] {
+  const view = manager.view();
+  rejectSuspendedPruning(view);
+  const service = key === undefined ? undefined : getServingService(findService(view, key));
+  const request = { ...getRunSubject(target.id, service), ...(includesRecent && { includesRecent }) };
+  const all = backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot));
+  // Nodes with separate directories apply the retention policy separately.
+  const groups =
+    idsByNode.size === 0 ? [all] : [...idsByNode.values()].map((ids) => all.filter(({ id }) => ids.has(id)));
+  const expired = new Set(groups.flatMap((snapshots) => listExpiredSnapshots(view, request, snapshots, manager.now())));
+  return backups.filter(({ parts }) => parts.some(({ snapshot }) => expired.has(snapshot.id))).map(({ id }) => id);
 }
 
 /** restic omits a damaged snapshot from its list, so the list alone would look normal. */

@@ -7,6 +7,7 @@ import { parseRetention, type Retention } from "../../../../model/backup/retenti
 import { type BackupRun, getRunSubject, getScheduleId, type RunSubject } from "../../../../model/backup/run.ts";
 import { selectExpiredSnapshots } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
+import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { requireRow } from "../../../control/check.ts";
@@ -79,10 +80,7 @@ export function requestPruning(
     command.kind === "pruneBackups" ? getServingService(requireRow(draft, "service", command.id)) : undefined;
   const { id: target } = requireTarget(draft, service ? requireBackupPolicy(service.spec).target : command.id);
   const subject = getRunSubject(target, service);
-  if (draft.cluster()?.schedulesSuspendedAt !== undefined)
-    throw precondition(
-      'a restored cluster removes no backups, because the original cluster may need them: if that cluster is lost, run "skein swarm resume"',
-    );
+  rejectSuspendedPruning(draft);
   const run: NewRun = { ...subject, kind: "prune", slot: 0, ...(command.includesRecent && { includesRecent: true }) };
   // An automatic prune is no conflict, because it follows every backup that fails for lack of space.
   const duplicate = listUnfinishedRuns(draft).find((other) => other.isScheduled !== true && isSameWork(other, run));
@@ -92,6 +90,13 @@ export function requestPruning(
     getRetention(draft, subject) === undefined ? [`no backup expires without ${getKeepSetting(subject)}`] : [];
   const ids = planPruneRuns(draft, run).map((each) => queueRun(draft, each, context).id);
   return { id: ids.join(","), warnings };
+}
+
+export function rejectSuspendedPruning(view: View): void {
+  if (view.cluster()?.schedulesSuspendedAt !== undefined)
+    throw precondition(
+      'a restored cluster removes no backups, because the original cluster may need them: if that cluster is lost, run "skein swarm resume"',
+    );
 }
 
 export function formatFullTargetFix(subject: RunSubject): string {
@@ -111,17 +116,7 @@ export function forgetExpiredSnapshots(
   snapshots: readonly Snapshot[],
   now: Instant,
 ): void {
-  const expiredIds = selectExpiredSnapshots(snapshots, {
-    clusterId: draft.cluster()?.id ?? "",
-    service: run.service?.name,
-    keep: getRetention(draft, run),
-    inUse: new Set([
-      ...listUnfinishedRuns(draft).map(({ id, backupId }) => backupId ?? id),
-      ...listVerifiedBackupsToKeep(draft, run),
-    ]),
-    includesRecent: run.includesRecent === true,
-    now,
-  });
+  const expiredIds = listExpiredSnapshots(draft, run, snapshots, now);
   const snapshotIds = expiredIds.slice(0, maxSnapshotsToForget);
   const isManual = run.isScheduled !== true;
   if (snapshotIds.length > 0 || (isManual && snapshots.length > 0) || mayHaveUnusedData(draft, run)) {
@@ -143,9 +138,31 @@ export function forgetExpiredSnapshots(
   }
 }
 
+type PruneRequest = RunSubject & Pick<BackupRun, "includesRecent">;
+
+/** Returns the IDs of the snapshots that a prune removes from one repository. */
+export function listExpiredSnapshots(
+  view: View,
+  run: PruneRequest,
+  snapshots: readonly Snapshot[],
+  now: Instant,
+): readonly string[] {
+  return selectExpiredSnapshots(snapshots, {
+    clusterId: view.cluster()?.id ?? "",
+    service: run.service?.name,
+    keep: getRetention(view, run),
+    inUse: new Set([
+      ...[...view.unfinishedBackupRuns()].map(({ id, backupId }) => backupId ?? id),
+      ...listVerifiedBackupsToKeep(view, run),
+    ]),
+    includesRecent: run.includesRecent === true,
+    now,
+  });
+}
+
 /** The last verified backup may be the only usable backup, until a newer backup passes a verification too. */
-function listVerifiedBackupsToKeep(draft: Draft, { service, target, includesRecent }: BackupRun): readonly string[] {
-  const schedule = draft.backupSchedule(getScheduleId(service?.id, target));
+function listVerifiedBackupsToKeep(view: View, { service, target, includesRecent }: PruneRequest): readonly string[] {
+  const schedule = view.backupSchedule(getScheduleId(service?.id, target));
   const awaitsVerification = schedule?.due.verify !== undefined && includesRecent !== true;
   return Object.values(schedule?.slots ?? {})
     .filter(({ failures }) => awaitsVerification || failures?.verify !== undefined)
@@ -159,12 +176,13 @@ function mayHaveUnusedData(draft: Draft, { service, target }: RunSubject): boole
   );
 }
 
-function getRetention(draft: Draft, { service: subject, target }: RunSubject): Retention | undefined {
+function getRetention(view: View, { service: subject, target }: RunSubject): Retention | undefined {
   if (subject === undefined) {
-    const keep = draft.backupTarget(target)?.clusterState?.keep;
+    const keep = view.backupTarget(target)?.clusterState?.keep;
     return keep === undefined ? undefined : parseRetention(keep, "ClusterKeep");
   }
-  const policy = getBackupPolicy(getServingService(requireRow(draft, "service", subject.id)).spec);
+  const service = view.service(subject.id);
+  const policy = service && getBackupPolicy(getServingService(service).spec);
   return policy?.target === target ? policy.keep : undefined;
 }
 
