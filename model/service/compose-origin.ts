@@ -13,7 +13,7 @@ export interface ComposeOrigin {
  * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
  * file.
  */
-const imageLabel = "com.docker.stack.image";
+export const imageLabel = "com.docker.stack.image";
 
 /**
  * Whether `stack deploy` has sent the spec. A compose file uses network names, whereas a spec that was read from the API

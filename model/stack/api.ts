@@ -1,0 +1,156 @@
+import type { SecretOrConfigSpec } from "../service/secret.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/*
+ * The routes under /skein/v1/stacks/{name}:
+ *
+ *   POST /deploy               StackDeployRequest   -> StackDeployResponse
+ *   POST /parts                StackContent         -> StackPartResponse
+ *   POST /rollback             StackRollbackRequest -> StackDeployResponse
+ *   GET  /revisions                                 -> StackRevisionSummary[], oldest first
+ *   GET  /revisions/{number}                        -> StackRevisionDetails
+ *
+ * An older leader responds with status 404, and a leader with older peers rejects a POST with status 501.
+ */
+
+/** The type parameters are the bodies of `POST /services/create` and `POST /networks/create`. */
+export interface StackContent<Spec = unknown, Network = unknown> {
+  readonly Services?: readonly StackServiceRequest<Spec>[];
+  readonly Networks?: readonly Network[];
+  /** Named as in the compose file. The leader chooses or creates the version that has this content. */
+  readonly Secrets?: readonly SecretOrConfigSpec[];
+  readonly Configs?: readonly SecretOrConfigSpec[];
+}
+
+export interface StackServiceRequest<Spec = unknown> {
+  /** Refers to networks, secrets and configs by name. The leader replaces `SecretID` and `ConfigID`, which may be empty. */
+  readonly Spec: Spec;
+  /** The full names of other services in the request. */
+  readonly DependsOn?: readonly string[];
+  /** The same value as in an X-Registry-Auth header. */
+  readonly RegistryAuth?: string;
+  /** The `skein.*` labels that the file sets under `deploy.labels` instead of `x-skein`. */
+  readonly DeployLabels?: readonly string[];
+}
+
+interface StackOptions {
+  readonly Message?: string;
+  readonly DryRun?: boolean;
+  /** The limit for each wait, or 0 for no limit. Without this field, it is 10 minutes, and a crash loop fails earlier. */
+  readonly TimeoutMs?: number;
+}
+
+export interface StackDeployRequest<Spec = unknown, Network = unknown>
+  extends StackContent<Spec, Network>,
+    StackOptions {
+  /**
+   * The IDs of further content, for a stack that exceeds the size limit of one request. Only the leader's memory holds
+   * the parts, so the status is 410 after a leader change, and the client must send them again.
+   */
+  readonly Parts?: readonly string[];
+  readonly Atomic?: boolean;
+  readonly Prune?: boolean;
+  /** The names of objects that `Prune` must keep: services of inactive profiles, and external objects. */
+  readonly Keep?: { readonly [Kind in "Services" | "Networks" | "Secrets" | "Configs"]?: readonly string[] };
+  /** The DNS names to reserve for the stack. */
+  readonly StackNames?: readonly string[];
+}
+
+export interface StackPartResponse {
+  readonly ID: string;
+}
+
+export interface StackRollbackRequest extends StackOptions {
+  /** The default is the revision with `IsRollbackTarget`. */
+  readonly To?: number;
+}
+
+export interface StackDeployResponse {
+  /** The revision to watch. Absent for a dry run, and if the stack is unchanged. Identical deploys share a revision. */
+  readonly Revision?: number;
+  /** The services are healthy, and already have the requested specs. */
+  readonly Unchanged: boolean;
+  /** The revision that a rollback restores. */
+  readonly RollbackTo?: number;
+  /** The unfinished revision that this request replaces. */
+  readonly Supersedes?: number;
+  readonly Changes: readonly StackObjectChange[];
+  /** For a rollback, these also name the effects that it cannot undo, and the manual changes that it overwrites. */
+  readonly Warnings: readonly string[];
+}
+
+export interface StackObjectChange {
+  readonly Kind: "service" | "network" | "secret" | "config";
+  readonly Name: string;
+  /** `restart` replaces tasks, and `change` does not. */
+  readonly Effect: "create" | "restart" | "change" | "keep" | "remove";
+  /** Remarks such as "resumes the paused update". They do not list the differences between the specs. */
+  readonly Details: readonly string[];
+  /** For a service in a dry run, the spec that would be stored. A network that does not exist yet keeps its name. */
+  readonly Spec?: ServiceSpec;
+  /** Set if the request has only a tag, and the service keeps this pinned image. */
+  readonly KeptImage?: string;
+}
+
+export type StackRevisionState =
+  | "deploying"
+  /** Only the promotion of canary tasks is missing. */
+  | "paused"
+  | "succeeded"
+  | "failed"
+  | "superseded"
+  /** A user removed a service, or the cluster was restored from an older state. */
+  | "cancelled";
+
+export interface StackRevisionSummary {
+  readonly Number: number;
+  /** `import` records the services as they were before the stack's first recorded deploy. */
+  readonly Kind: "deploy" | "rollback" | "import";
+  readonly State: StackRevisionState;
+  readonly CreatedAt: string;
+  readonly FinishedAt?: string;
+  readonly By?: string;
+  readonly Message?: string;
+  readonly Atomic: boolean;
+  /** The names of the services that the revision creates, changes or removes. */
+  readonly Changed: readonly string[];
+  readonly Error?: string;
+  readonly RollbackTo?: number;
+  readonly SupersededBy?: number;
+  /** The rollback that `Atomic` has started. It is set together with the state `failed`. */
+  readonly RolledBackBy?: number;
+  /** Whether a rollback without `To` restores this revision. Any revision that has succeeded is valid for `To`. */
+  readonly IsRollbackTarget: boolean;
+}
+
+export interface StackRevisionDetails extends StackRevisionSummary {
+  readonly WaitingFor?: string;
+  /** Set if one service has caused the failure. */
+  readonly Failure?: StackFailure;
+  /** In the order of the deploy. */
+  readonly Services: readonly StackServiceStatus[];
+  /** The objects that the revision has removed so far. */
+  readonly Removed: readonly Pick<StackObjectChange, "Kind" | "Name">[];
+  /** The warnings that arose after the response to the request. */
+  readonly Warnings: readonly string[];
+}
+
+export interface StackFailure {
+  readonly Service: string;
+  readonly Cause: "update" | "release" | "task" | "crash-loop" | "timeout" | "modified" | "rejected";
+  /** The task whose log explains the failure. */
+  readonly TaskID?: string;
+}
+
+export interface StackServiceStatus {
+  readonly Name: string;
+  /** Absent if the service does not exist. */
+  readonly ID?: string;
+  readonly Image: string;
+  readonly Effect: StackObjectChange["Effect"];
+  /** `pending`: the revision has not reached the service. `held`: its canary tasks are waiting for promotion. */
+  readonly State: "pending" | "updating" | "monitoring" | "held" | "converged" | "failed";
+  readonly Message?: string;
+  /** The stack revisions that the service runs now: several during an update, and 0 for a spec from no kept revision. */
+  readonly Runs: readonly number[];
+}

@@ -1,0 +1,164 @@
+import { precondition } from "../../base/error.ts";
+import { isReservation } from "../http/reservation.ts";
+import { parseStoredRoutes } from "../http/route.ts";
+import { releaseLabels } from "../release/release-command.ts";
+import { DependencyGraph } from "./dependency-graph.ts";
+import { sortForRemoval } from "./removal-order.ts";
+import { type Handover, listHandovers } from "./route-handover.ts";
+import { listReservations, type ReservationSpec } from "./route-reservations.ts";
+import { listAuthServices, type OrderedSpec } from "./spec.ts";
+
+export type DeployStep =
+  /**
+   * - `write`: create or update the service.
+   * - `reserve`: the same for an entry of `DeployOrder.reservations`.
+   * - `stop`: free the service's ports, volumes and resources for a successor, but keep its routes.
+   */
+  | { readonly kind: "write" | "reserve" | "stop" | "remove"; readonly name: string }
+  /** Wait until `running` have converged, without a monitor period, and the release commands of `released` have succeeded. */
+  | { readonly kind: "wait"; readonly running: readonly string[]; readonly released: readonly string[] }
+  /** Wait until all written services have converged, and have passed their monitor period. */
+  | { readonly kind: "verify" }
+  /** Remove the services that `listUnusedReservations` returns. */
+  | { readonly kind: "unreserve" };
+
+export interface OrderInput {
+  readonly stack: string;
+  readonly services: readonly { readonly spec: OrderedSpec; readonly dependsOn: readonly string[] }[];
+  /** All current services of the stack. */
+  readonly existing: readonly OrderedSpec[];
+  /** The names of the existing services to remove. */
+  readonly pruned: readonly string[];
+}
+
+export interface DeployOrder {
+  readonly steps: readonly DeployStep[];
+  readonly reservations: readonly ReservationSpec[];
+  readonly handovers: readonly Handover[];
+}
+
+/** Returns the steps of a deploy or rollback. Throws if there is a cycle, or if no order keeps protected routes protected. */
+export function orderDeploy(input: OrderInput): DeployOrder {
+  const { services, existing, pruned } = input;
+  const specs = services.map(({ spec }) => spec);
+  const orphans = existing.filter(({ Name }) => pruned.includes(Name));
+  const allHandovers = listHandovers(specs, existing);
+  const serving = orphans.filter((spec) => servesUntilReplaced(spec, specs, existing));
+  const predecessors = orphans.filter(
+    (spec) => !serving.includes(spec) && allHandovers.some(({ last }) => last === spec.Name),
+  );
+  const obsolete = orphans.filter((spec) => !serving.includes(spec) && !predecessors.includes(spec));
+  const remaining = existing.filter((spec) => !obsolete.includes(spec));
+  const handovers = obsolete.length === 0 ? allHandovers : listHandovers(specs, remaining);
+  const reservations = listReservations(specs, remaining);
+
+  const graph = new DependencyGraph(new Map(services.map(({ spec, dependsOn }) => [spec.Name, dependsOn])));
+  for (const handover of handovers) addHandover(graph, handover, input);
+  addAuthDependencies(graph, specs, existing);
+  addReleaseDependencies(graph, specs, existing);
+
+  const successors = handovers.filter(({ last }) => predecessors.some(({ Name }) => Name === last));
+  const steps: readonly DeployStep[] = [
+    ...predecessors.map(({ Name: name }) => ({ kind: "stop", name }) as const),
+    ...toRemovals(obsolete),
+    ...reservations.map(({ Name: name }) => ({ kind: "reserve", name }) as const),
+    ...graph
+      .listGroups()
+      .flatMap((group) => [
+        ...toWait(graph.listDependencies(group, "running"), graph.listDependencies(group, "released")),
+        ...group.map((name) => ({ kind: "write", name }) as const),
+      ]),
+    ...toWait([...new Set(successors.map(({ first }) => first))], []),
+    ...toRemovals(predecessors),
+    ...(reservations.length > 0 || existing.some(isReservation) ? [{ kind: "unreserve" } as const] : []),
+    { kind: "verify" },
+    ...toRemovals(serving),
+  ];
+  return { steps, reservations, handovers };
+}
+
+function toWait(running: readonly string[], released: readonly string[]): readonly DeployStep[] {
+  return running.length + released.length === 0 ? [] : [{ kind: "wait", running, released }];
+}
+
+function toRemovals(specs: readonly OrderedSpec[]): readonly DeployStep[] {
+  return sortForRemoval(specs.map((Spec) => ({ Spec }))).map(({ Spec }) => ({ kind: "remove", name: Spec.Name }));
+}
+
+/**
+ * Whether a pruned service should keep serving until the deploy has succeeded. That is the case if another service takes
+ * over one of its hosts, as after a rename, or if a route still uses it for `forward-auth`. The service must be removed
+ * first if it holds anything that its successor may need: published ports, data or reserved resources.
+ */
+function servesUntilReplaced(
+  orphan: OrderedSpec,
+  specs: readonly OrderedSpec[],
+  existing: readonly OrderedSpec[],
+): boolean {
+  const { ContainerSpec, Resources } = orphan.TaskTemplate;
+  const hasData = (ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+  const hasReservations = Object.values(Resources?.Reservations ?? {}).some(Boolean);
+  if (hasData || hasReservations || (orphan.EndpointSpec?.Ports ?? []).length > 0) return false;
+  const hosts = listHosts(orphan);
+  if (hosts.length > 0 && specs.flatMap(listHosts).some((host) => hosts.includes(host))) return true;
+  return existing.some(({ Labels }) => listAuthServices(Labels).includes(orphan.Name));
+}
+
+function listHosts({ Labels }: OrderedSpec): readonly string[] {
+  return parseStoredRoutes(Labels).flatMap(({ hosts }) => hosts);
+}
+
+function addHandover(graph: DependencyGraph, handover: Handover, { stack, pruned }: OrderInput): void {
+  const { url, first, last, successor } = handover;
+  const getKey = (name: string): string => name.slice(stack.length + 1);
+  if (!graph.has(first) && (graph.has(last) || pruned.includes(last))) {
+    throw precondition(
+      `failed to move the protected route ${url}: ${first} would get its requests with fewer restrictions. ` +
+        `Give ${getKey(successor)} a protected route for exactly this host and path until ${first} is removed`,
+    );
+  }
+  if (!graph.has(last) || graph.addDependents(first, [last], "running")) return;
+  throw precondition(
+    `failed to move the protected route ${url} from ${last} to ${successor}: the route would have fewer restrictions in between, because ${first} must be deployed after ${last}. ` +
+      `Move one route at a time, and remove depends_on from ${getKey(first)} for this deploy`,
+  );
+}
+
+/** A route that switches to a new authentication service would deny all requests until that service has started. */
+function addAuthDependencies(
+  graph: DependencyGraph,
+  specs: readonly OrderedSpec[],
+  existing: readonly OrderedSpec[],
+): void {
+  const labelsBefore = new Map(existing.map(({ Name, Labels }) => [Name, Labels]));
+  for (const { Name, Labels } of specs) {
+    // Protection for a public service must not wait.
+    if (listAuthServices(labelsBefore.get(Name) ?? {}).length === 0) continue;
+    for (const target of listAuthServices(Labels))
+      if (graph.has(target) && !labelsBefore.has(target)) graph.addDependents(target, [Name], "running");
+  }
+}
+
+/**
+ * Keeps new code away from a database that has not been migrated. Two new services start together: there is no old
+ * version to protect, and the release command may need the other service.
+ */
+function addReleaseDependencies(
+  graph: DependencyGraph,
+  specs: readonly OrderedSpec[],
+  existing: readonly OrderedSpec[],
+): void {
+  const existingNames = new Set(existing.map(({ Name }) => Name));
+  for (const spec of specs.filter(({ Labels }) => Labels[releaseLabels.command] !== undefined)) {
+    const names = specs.filter((other) => hasSameImage(spec, other)).map(({ Name }) => Name);
+    const dependents = names.filter((name) => existingNames.has(name) || existingNames.has(spec.Name));
+    graph.addDependents(spec.Name, dependents, "released");
+  }
+}
+
+/** Services that are built from the same directory have different image names, but the same digest. */
+function hasSameImage(left: OrderedSpec, right: OrderedSpec): boolean {
+  const [leftName, leftDigest] = left.TaskTemplate.ContainerSpec.Image.split("@");
+  const [rightName, rightDigest] = right.TaskTemplate.ContainerSpec.Image.split("@");
+  return leftName === rightName || (leftDigest !== undefined && leftDigest === rightDigest);
+}

@@ -1,0 +1,25 @@
+import type { Labels } from "../cluster/meta.ts";
+import { parseStoredRoutes } from "../http/route.ts";
+
+export interface NamedLabels {
+  readonly Name: string;
+  readonly Labels: Labels;
+}
+
+/** The fields that determine the order of a deploy. Both a client's spec and a stored spec have them. */
+export interface OrderedSpec extends NamedLabels {
+  readonly TaskTemplate: {
+    readonly ContainerSpec: {
+      readonly Image: string;
+      readonly Mounts?: readonly { readonly Type?: string; readonly ReadOnly?: boolean }[];
+    };
+    readonly Resources?: { readonly Reservations?: object };
+    readonly Networks?: readonly { readonly Target: string }[];
+  };
+  readonly EndpointSpec?: { readonly Ports?: readonly unknown[] };
+}
+
+/** Returns the services that the `forward-auth` labels of a service name. */
+export function listAuthServices(labels: Labels): readonly string[] {
+  return parseStoredRoutes(labels).flatMap(({ options }) => options?.forwardAuth?.serviceName ?? []);
+}
