@@ -23,12 +23,12 @@ export function execute(draft: Draft, command: Command, context: Context): Comma
 }
 
 function executeAndAudit(draft: Draft, command: Command, context: Context): CommandResult {
-  const { access, apply } = getDefinition(command, context);
+  const { access, apply, isCompound } = getDefinition(command, context);
   const { caller } = command;
   // The checks run in the command's own transaction, so they see exactly the state that the command acts on.
   if (caller !== undefined) authorizeCommand(caller, command, { access, all: draft });
   const result = apply(draft, command, context);
-  authorizeEffects(draft, caller);
+  if (isCompound !== true) authorizeEffects(draft, caller);
   enforceSizeLimits(draft, command);
   recordChange(draft, command, getAuditRule(command, context), { result, context });
   return result;

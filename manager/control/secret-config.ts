@@ -57,7 +57,7 @@ type SecretOrConfigContent = {
   readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined;
 };
 
-function isSameContent(existing: SecretOrConfigContent, requested: SecretOrConfigContent): boolean {
+export function isSameContent(existing: SecretOrConfigContent, requested: SecretOrConfigContent): boolean {
   const serializeContent = ({ Driver, Templating, Data }: SecretOrConfigContent): string =>
     JSON.stringify([Driver, Templating, Data]);
   return serializeContent(existing) === serializeContent(requested);

@@ -11,6 +11,7 @@ import { redundancy } from "./redundancy/feature.ts";
 import { releases } from "./releases/feature.ts";
 import { restarts } from "./restarts/feature.ts";
 import { run } from "./run/feature.ts";
+import { stacks } from "./stacks/feature.ts";
 import { standby } from "./standby/feature.ts";
 
 /** This is the only file outside a feature's directory that imports the feature. */
@@ -28,6 +29,7 @@ export const features: readonly Feature[] = [
   run,
   restarts,
   redundancy,
+  stacks,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

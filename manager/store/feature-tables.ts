@@ -10,6 +10,7 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { Stack, StackPlan, StackSpec } from "../../model/stack/stack.ts";
 import type { Standby } from "../../model/volume/standby.ts";
 import type { IndexName } from "./index.ts";
 import type { IndexKeyGetter } from "./table.ts";
@@ -32,6 +33,9 @@ export const featureIndexes = {
   },
   ingress: {},
   certificate: {},
+  stack: {},
+  stackPlan: {},
+  stackSpec: { stack: ({ stack }) => stack },
 } as const satisfies { readonly [Table in TableName]?: Readonly<Record<string, IndexKeyGetter<Rows[Table]>>> };
 
 export type FeatureTrait = "backedUp" | "standby";
@@ -77,6 +81,18 @@ export abstract class FeatureView {
   }
   unfinishedBackupRuns(): Iterable<BackupRun> {
     return this.find("backupRun", "state", "unfinished");
+  }
+  stack(name: string): Stack | undefined {
+    return this.get("stack", name);
+  }
+  stackPlan(id: string): StackPlan | undefined {
+    return this.get("stackPlan", id);
+  }
+  stackSpec(id: string): StackSpec | undefined {
+    return this.get("stackSpec", id);
+  }
+  stackSpecs(): Iterable<StackSpec> {
+    return this.all("stackSpec");
   }
   alerts(): Iterable<Alert> {
     return this.all("alert");

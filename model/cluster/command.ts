@@ -46,6 +46,8 @@ export type CoreCommand =
       readonly spec: ServiceSpec;
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
+      /** Set for a step of a stack revision, whose services were checked against each other. */
+      readonly isStackRevision?: true;
       readonly composeFile?: ComposeOrigin;
       /**
        * The digest of the spec's image. Set if the image is in the cluster's image store and the caller is allowed to

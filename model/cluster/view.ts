@@ -9,6 +9,7 @@ import type { Network } from "../network/network.ts";
 import type { Node } from "../node/node.ts";
 import type { Config, Secret } from "../service/secret.ts";
 import type { Service } from "../service/service.ts";
+import type { Stack, StackPlan, StackSpec, StackView } from "../stack/stack.ts";
 import type { Task } from "../task/task.ts";
 import type { Standby } from "../volume/standby.ts";
 import type { Grant } from "./access.ts";
@@ -35,6 +36,9 @@ export interface Rows {
   readonly backupSchedule: BackupSchedule;
   readonly standby: Standby;
   readonly backupRun: BackupRun;
+  readonly stack: Stack;
+  readonly stackPlan: StackPlan;
+  readonly stackSpec: StackSpec;
   readonly grant: Grant;
   readonly alert: Alert;
   readonly ingress: Ingress;
@@ -55,7 +59,7 @@ export type Change = {
  * Read access to the cluster state. A view shows either the committed state, or that state plus uncommitted changes.
  * Stored objects are immutable, so callers may keep references to them.
  */
-export interface View {
+export interface View extends StackView {
   /** Returns undefined only in a new cluster that has not applied its first Raft entry yet. */
   cluster(): Cluster | undefined;
   node(id: NodeId): Node | undefined;

@@ -26,6 +26,7 @@ test("keeps reporting the flags that released leaders read", () => {
     hasLocalNetworks: true,
     hasSecretEnv: true,
     hasOneOffTasks: true,
+    hasStackRevisions: true,
     hasLeaderRelay: true,
   });
 });

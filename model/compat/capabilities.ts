@@ -29,6 +29,7 @@ const flagged = {
   secretEnv: { flag: "hasSecretEnv", name: "secrets in environment variables" },
   /** An older proxy ignores the options, and an older leader serves no route of a service that has them. */
   routeOptions: { flag: "hasRouteOptions", name: "route options" },
+  stackRevisions: { flag: "hasStackRevisions", name: "stack revisions" },
   standby: { flag: "hasStandby", name: "standby copies" },
   /** An older worker can run a one-off task, but cannot pass the end of the input to its command. */
   oneOffTasks: { flag: "hasOneOffTasks", name: "one-off tasks" },

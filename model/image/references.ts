@@ -36,6 +36,8 @@ export function listImageReferences(view: View): ReadonlyMap<string, readonly Im
       add(getSpecDigest(version?.TaskTemplate), reference);
     }
   }
+  for (const { stack, spec } of view.stackSpecs())
+    add(getSpecDigest(spec.TaskTemplate), { stack, service: spec.Name, isCurrent: false });
   for (const task of view.tasks()) {
     const digest = getSpecDigest(task.spec);
     if (digest === undefined || isTerminal(task)) continue;

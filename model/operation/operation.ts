@@ -1,6 +1,7 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
 import type { Change, View } from "../cluster/view.ts";
+import { stackLabel } from "../labels/affinity.ts";
 import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { getHostname } from "../node/description.ts";
 import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
@@ -8,6 +9,7 @@ import { releaseLabels } from "../release/release-command.ts";
 import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { findUnfinishedRevision } from "../stack/stack.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
 import { isMoveInProgress } from "../volume/move.ts";
 
@@ -23,7 +25,9 @@ export type OperationKind =
   /** A restore, a recovery, or a failover without the source node. */
   | "restore"
   /** A one-off task. */
-  | "run";
+  | "run"
+  /** An unfinished revision of the service's stack. */
+  | "deploy";
 
 /**
  * Work on a service that takes time. Operations are derived from the stored service, tasks and backup runs. They are
@@ -50,7 +54,7 @@ export interface Operation {
 }
 
 /** The stored objects from which operations are derived. */
-export type OperationView = Pick<View, "node" | "tasksOfService" | "unfinishedBackupRuns">;
+export type OperationView = Pick<View, "node" | "stack" | "tasksOfService" | "unfinishedBackupRuns">;
 
 /** Returns the service whose operations the change affects, other than through the service's own row and tasks. */
 export function findOperatedService(
@@ -76,7 +80,16 @@ export function listOperations(view: OperationView, service: Service): readonly 
     ...listUpdateOperations(view, service),
     ...dataOperations,
     ...(mayHaveRuns ? listOneOffTasks(view, service) : []),
+    ...listDeploys(view, service),
   ];
+}
+
+function listDeploys(view: OperationView, { spec }: Service): readonly Operation[] {
+  const stack = spec.Labels[stackLabel];
+  const revision = stack === undefined ? undefined : findUnfinishedRevision(view.stack(stack));
+  if (revision === undefined) return [];
+  const name = `the ${revision.kind} of stack ${stack} (revision ${revision.number})`;
+  return [{ kind: "deploy", name, ...(revision.state === "paused" && { waitingFor: "a canary needs promotion" }) }];
 }
 
 /** A one-off task delays only operations on volumes, so it need not be listed for a service without volumes. */

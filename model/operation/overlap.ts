@@ -24,7 +24,9 @@ export type RequestKind =
   /** A recovery from a backup, or a failover without the source node. */
   | "recover"
   /** Starting a one-off task. */
-  | "run";
+  | "run"
+  /** A step of a stack's deploy or rollback. */
+  | "deploy";
 
 /**
  * - `run`: both operations continue.
@@ -36,18 +38,19 @@ export type Decision = "run" | "cancel" | "wait" | "reject";
 
 // biome-ignore format: a table
 export const overlap: Readonly<Record<RequestKind, Readonly<Record<OperationKind, Decision>>>> = {
-  update:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run" },
-  release:         { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run" },
-  automaticUpdate: { update: "wait",   release: "wait",   canary: "wait",   pausedUpdate: "cancel", move: "wait",   backup: "wait",   restore: "wait",   run: "run" },
-  rebalance:       { update: "reject", release: "reject", canary: "reject", pausedUpdate: "reject", move: "reject", backup: "reject", restore: "reject", run: "run" },
-  scale:           { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run" },
-  remove:          { update: "cancel", release: "cancel", canary: "cancel", pausedUpdate: "cancel", move: "cancel", backup: "cancel", restore: "cancel", run: "cancel" },
-  move:            { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait" },
-  backup:          { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "run",    backup: "reject", restore: "wait",   run: "wait" },
-  restore:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait" },
-  recover:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait" },
-  refresh:         { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "wait",   backup: "run",    restore: "wait",   run: "run" },
-  run:             { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "run" },
+  update:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel" },
+  release:         { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel" },
+  automaticUpdate: { update: "wait",   release: "wait",   canary: "wait",   pausedUpdate: "cancel", move: "wait",   backup: "wait",   restore: "wait",   run: "run",    deploy: "wait" },
+  rebalance:       { update: "reject", release: "reject", canary: "reject", pausedUpdate: "reject", move: "reject", backup: "reject", restore: "reject", run: "run",    deploy: "run" },
+  scale:           { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run" },
+  remove:          { update: "cancel", release: "cancel", canary: "cancel", pausedUpdate: "cancel", move: "cancel", backup: "cancel", restore: "cancel", run: "cancel", deploy: "cancel" },
+  move:            { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run" },
+  backup:          { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "run",    backup: "reject", restore: "wait",   run: "wait",   deploy: "run" },
+  restore:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run" },
+  recover:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run" },
+  refresh:         { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "wait",   backup: "run",    restore: "wait",   run: "run",    deploy: "run" },
+  run:             { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "run",    deploy: "run" },
+  deploy:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel" },
 };
 
 export interface Request {

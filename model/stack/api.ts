@@ -45,7 +45,7 @@ export interface StackDeployRequest<Spec = unknown, Network = unknown>
     StackOptions {
   /**
    * The IDs of further content, for a stack that exceeds the size limit of one request. Only the leader's memory holds
-   * the parts, so the status is 410 after a leader change, and the client must send them again.
+   * the parts, so the status is 409 after a leader change, and the client must send them again.
    */
   readonly Parts?: readonly string[];
   readonly Atomic?: boolean;
@@ -129,7 +129,9 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly Failure?: StackFailure;
   /** In the order of the deploy. */
   readonly Services: readonly StackServiceStatus[];
-  /** The objects that the revision has removed so far. */
+  /** The steps that the revision has taken so far. See `DeployStep`. */
+  readonly Steps: readonly { readonly Kind: "write" | "reserve" | "stop" | "remove"; readonly Name: string }[];
+  /** The networks, secrets and configs that were removed when the revision ended. */
   readonly Removed: readonly Pick<StackObjectChange, "Kind" | "Name">[];
   /** The warnings that arose after the response to the request. */
   readonly Warnings: readonly string[];

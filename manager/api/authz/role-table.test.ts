@@ -32,6 +32,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
     GET /skein/v1/images
+    GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/inspect   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
@@ -41,6 +42,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
   deploy: `
     POST /auth                      GET /distribution/{}/json
     POST /services/create           POST /services/{}/update        DELETE /services/{}
+    POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}
     POST /configs/create            POST /configs/{}/update         DELETE /configs/{}

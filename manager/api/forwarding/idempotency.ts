@@ -68,7 +68,7 @@ export function withIdempotency(route: ClusterRoute, call: Call): ClusterRoute {
   };
 }
 
-function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
+export function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
   const id = call.headers[keyHeader];
   if (id === undefined) return undefined;
   if (!/^[\w.:+/="-]{16,128}$/.test(id)) {

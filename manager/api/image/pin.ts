@@ -24,7 +24,8 @@ export interface PinnedSpec {
  * Pins the spec's image to its digest if the image is in the store. `view` is limited to the images that the caller may
  * see, so another stack's image behaves exactly like an image that does not exist.
  */
-export function pinStoredImage(view: View, spec: ServiceSpec, service: ConfiguredService | undefined): PinnedSpec {
+export function pinStoredImage(view: View, sent: ServiceSpec, service: ConfiguredService | undefined): PinnedSpec {
+  const spec = service === undefined ? sent : keepPlatforms(service.spec, sent);
   const [first] = view.images();
   const image = first && findRequestedImage(view, spec, service);
   if (image === undefined) return { spec };
@@ -45,6 +46,15 @@ export function pinStoredImage(view: View, spec: ServiceSpec, service: Configure
     ...(Platforms !== undefined && { Placement: { ...Placement, Platforms } }),
   };
   return { spec: { ...spec, TaskTemplate }, storedImage: image.id };
+}
+
+/** A deploy that does not resolve the image sends the service's digest, but not the platforms that belong to it. */
+function keepPlatforms({ TaskTemplate: before }: ServiceSpec, spec: ServiceSpec): ServiceSpec {
+  const { TaskTemplate } = spec;
+  const [digest, Platforms] = [getSpecDigest(TaskTemplate), before?.Placement?.Platforms];
+  const isSameImage = digest !== undefined && digest === getSpecDigest(before);
+  if (!isSameImage || Platforms === undefined || TaskTemplate.Placement?.Platforms !== undefined) return spec;
+  return { ...spec, TaskTemplate: { ...TaskTemplate, Placement: { ...TaskTemplate.Placement, Platforms } } };
 }
 
 function findRequestedImage(

@@ -36,13 +36,17 @@ export function keepExtensionLabels(
     view.network(asId(target)) !== undefined ||
     service?.spec.TaskTemplate.Networks?.some(({ Target }) => Target === target) === true;
   if (!isComposeSpec(spec, isNetworkId)) return { spec, warnings: [], ...(service && adoptAddedLabels(service, spec)) };
-  const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
-  const names = getReservedNames(call, service === undefined ? listSiblings(view, spec) : [service]);
-  const declared = listDeclaredLabels(call, spec);
-  if (declared !== undefined) {
-    const extensionLabels = [...declared, ...omitted].sort();
+  const names = getReservedNames(
+    call.query.get("stackNames")?.split(",") ?? [],
+    service === undefined ? listStackServices(view, spec.Labels[stackLabel]) : [service],
+  );
+  // The `skein` CLI and the dashboard, which read `x-skein`, are recognized by their idempotency key.
+  const plainLabels = call.query.get("deployLabels")?.split(",") ?? (hasIdempotencyKey(call) ? [] : undefined);
+  if (plainLabels !== undefined) {
+    const extensionLabels = listExtensionLabels(spec, plainLabels, service);
     return { spec, warnings: [], composeFile: { extensionLabels, ...names } };
   }
+  const omitted = service === undefined ? [] : listOmittedLabels(service, spec);
   const composeFile = { extensionLabels: omitted, ...names };
   const kept = Object.entries(service?.spec.Labels ?? {}).filter(([label]) => omitted.includes(label));
   if (kept.length === 0) return { spec, warnings: [], composeFile };
@@ -80,9 +84,9 @@ function getFeature(label: string): string | undefined {
   return label.split(".")[1];
 }
 
-function listSiblings(view: View, { Labels }: ServiceSpec): readonly Service[] {
+export function listStackServices(view: View, stack: string | undefined): readonly Service[] {
   return [...view.services()].filter(
-    ({ spec, removedAt }) => removedAt === undefined && spec.Labels?.[stackLabel] === Labels[stackLabel],
+    ({ spec, removedAt }) => removedAt === undefined && spec.Labels?.[stackLabel] === stack,
   );
 }
 
@@ -92,19 +96,23 @@ const reservedNamesMax = 500;
  * Keeps the names of earlier files too. If a user renames `db` and forgets one of its clients, that client must fail,
  * instead of using another stack's database.
  */
-function getReservedNames(call: Call, services: readonly Service[]): Pick<ComposeOrigin, "names"> {
+export function getReservedNames(
+  requested: readonly string[],
+  services: readonly Service[],
+): Pick<ComposeOrigin, "names"> {
   const earlier = services.flatMap(({ composeFile }) => composeFile?.names ?? []);
-  const names = new Set([...(call.query.get("stackNames")?.split(",") ?? []), ...earlier]);
+  const names = new Set([...requested, ...earlier]);
   return names.size === 0 ? {} : { names: [...names].slice(0, reservedNamesMax) };
 }
 
-/**
- * Returns the spec's extension labels, or undefined if the client does not read `x-skein`. The `skein` CLI and the
- * dashboard are recognized by their idempotency key.
- */
-function listDeclaredLabels(call: Call, spec: ServiceSpec): readonly string[] | undefined {
-  const plainLabels = call.query.get("deployLabels")?.split(",") ?? (hasIdempotencyKey(call) ? [] : undefined);
-  return plainLabels && listSettings(spec).filter((label) => !plainLabels.includes(label));
+/** Returns `ComposeOrigin.extensionLabels` for a client that reads `x-skein`. `plainLabels` are from `deploy.labels`. */
+export function listExtensionLabels(
+  spec: ServiceSpec,
+  plainLabels: readonly string[],
+  service: ConfiguredService | undefined,
+): readonly string[] {
+  const declared = listSettings(spec).filter((label) => !plainLabels.includes(label));
+  return [...declared, ...(service === undefined ? [] : listOmittedLabels(service, spec))].sort();
 }
 
 /** Returns the extension labels that the spec lacks. This includes older revisions, which a rollback can restore. */

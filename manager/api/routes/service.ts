@@ -8,6 +8,7 @@ import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { getLimitWarnings } from "../../../model/service/unsupported-limits.ts";
 import { features } from "../../features/registry.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
@@ -24,7 +25,6 @@ import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import { getIgnoredPushedImageWarnings, pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
-import { withLimitWarnings } from "./limit-warnings.ts";
 
 export function serviceRoutes(): readonly ClusterRoute[] {
   return [
@@ -91,13 +91,16 @@ function withSpecWarnings(
   result: CommandResult,
   labelWarnings: readonly string[],
 ): CommandResult {
-  const warnings = [
-    ...labelWarnings,
-    ...result.warnings,
+  return { ...result, warnings: [...labelWarnings, ...result.warnings, ...listSpecWarnings(manager, spec)] };
+}
+
+/** Returns the warnings that the API adds to those of a command that creates or updates a service. */
+export function listSpecWarnings(manager: Pick<ReadBackend, "view">, spec: ServiceSpec): readonly string[] {
+  return [
     ...getIgnoredPushedImageWarnings(manager.view(), spec),
     ...features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
+    ...getLimitWarnings(spec.TaskTemplate, () => manager.view().nodes()),
   ];
-  return withLimitWarnings(manager, spec, { ...result, warnings });
 }
 
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
@@ -196,7 +199,7 @@ function shouldRerunJob(call: Call): boolean {
 }
 
 /** A missing header and "e30=" (an empty object) both mean that no credentials were sent. */
-function parseRegistryAuth({ headers }: Call): string | undefined {
+export function parseRegistryAuth({ headers }: Pick<Call, "headers">): string | undefined {
   const auth = headers["x-registry-auth"] ?? "";
   return auth === "" || /^e30=*$/.test(auth) ? undefined : auth;
 }

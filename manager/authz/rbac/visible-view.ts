@@ -58,6 +58,10 @@ export function isVisible<Table extends TableName>(permissions: Permissions, tab
       return belongsToOwnStack(permissions, { [stackLabel]: (row as Rows["backupRun"]).service?.stack ?? "" });
     case "backupSchedule":
       return belongsToOwnStack(permissions, { [stackLabel]: (row as Rows["backupSchedule"]).stack ?? "" });
+    case "stack":
+      return coversStack(permissions, row.id);
+    case "stackPlan":
+    case "stackSpec":
     case "backupTarget":
     case "grant":
     case "alert":
@@ -158,6 +162,11 @@ export class VisibleView implements View {
     return stacks === undefined ? rows : rows.map((row) => redactRunErrors(stacks, row));
   };
   unfinishedBackupRuns: View["unfinishedBackupRuns"] = () => [...this.backupRuns()].filter(isUnfinished);
+  stack: View["stack"] = (name) => (coversStack(this.#permissions, name) ? this.#all.stack(name) : undefined);
+  /** Plans and their specs contain registry credentials and the values of environment variables. */
+  stackPlan: View["stackPlan"] = () => undefined;
+  stackSpec: View["stackSpec"] = () => undefined;
+  stackSpecs: View["stackSpecs"] = () => [];
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }

@@ -17,6 +17,8 @@ export interface CommandDefinition<Input> {
   readonly access: "admin" | ((command: Input, caller: Caller, rows: ClusterViews) => void);
   /** "none" is for commands that users cannot request. */
   readonly audit: { [Table in TableName]: AuditRule<Input, Table> }[TableName] | "none";
+  /** Set if the command changes services only by executing other commands, each of which is authorized on its own. */
+  readonly isCompound?: true;
   /** Writes the changes to the draft. The draft is discarded if this function throws. */
   readonly apply: (draft: Draft, command: Input, context: Context) => CommandResult;
 }

@@ -6,6 +6,7 @@ import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
+import { enableStackRevisions } from "../../features/stacks/test/client.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
@@ -15,10 +16,11 @@ import { createDraft } from "../../store/draft.ts";
  * commands, and derives the decision from what happens.
  */
 
-const labels = ["skein.follow=5m", "monitor=60"];
+const labels = ["skein.follow=5m", "monitor=60", "label=com.docker.stack.namespace=shop"];
 
 function createCluster({ hasVolumes }) {
   const cluster = new Simulation();
+  enableStackRevisions(cluster.leader);
   if (hasVolumes) {
     cluster.deploy(...labels).backUp();
   } else cluster.run({ kind: "createService", spec: serviceSpec("db", [...labels, "replicas=2", "delay=30"]) });
@@ -75,7 +77,16 @@ const operations = {
   backup: { start: (cluster) => cluster.backUp(), finish: (cluster) => cluster.finishJobs() },
   restore: { start: (cluster) => cluster.restore("restoreService", "w1"), finish: (cluster) => cluster.finishJobs() },
   run: { start: startOneOffTask, finish: (cluster) => cluster.endRelease("complete") },
+  deploy: {
+    start: (cluster) => deployStack(cluster, "label=tier=1"),
+    finish: (cluster) => cluster.wait(1_000).run({ kind: "advanceStack", id: "shop" }),
+  },
 };
+
+function deployStack(cluster, ...options) {
+  const services = [{ spec: serviceSpec("db", options, cluster.service.spec), dependsOn: [] }];
+  cluster.run({ kind: "deployStack", id: "shop", services, networks: [], secrets: [], configs: [], warnings: [] });
+}
 
 function startOneOffTask(cluster) {
   return cluster.run({ kind: "createRun", id: cluster.id, user: "ci", request: { Args: ["sh"], Detach: true } }).id;
@@ -135,6 +146,13 @@ const requests = {
     const id = startOneOffTask(cluster);
     return () => cluster.state.task(id).status.runningAt !== undefined;
   },
+  deploy(cluster) {
+    deployStack(cluster, "image=db:3", "label=skein.release.command", "label=skein.canary");
+    return () => {
+      cluster.run({ kind: "advanceStack", id: "shop" });
+      return cluster.settle().hasTask("db:3", false);
+    };
+  },
 };
 
 /** A canary cannot be combined with local volumes, and the other operations need such volumes. */
@@ -153,6 +171,10 @@ function observeDecision(request, operation) {
   cluster.settle();
   const { specVersion } = cluster.service;
   const isInProgress = () => {
+    if (operation === "deploy") {
+      cluster.run({ kind: "advanceStack", id: "shop" });
+      return ["deploying", "succeeded"].includes(cluster.state.stack("shop")?.revisions[1].state);
+    }
     const service = cluster.state.service(cluster.id);
     if (service === undefined) return [...cluster.state.unfinishedBackupRuns()].length > 0;
     const isSameUpdate = usesData(operation) || service.specVersion === specVersion;
@@ -235,7 +257,7 @@ test("reports which operation an update waits for, and how to cancel that operat
 
 test("the manual shows the same table", () => {
   const page = readFileSync(new URL("../../../docs/guides/services.md", import.meta.url), "utf8");
-  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){8}\|$/.test(line));
+  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){9}\|$/.test(line));
   const decisions = rows.map((line) =>
     line
       .split("|")

@@ -9,6 +9,7 @@ import {
   getCurrentRevision,
   getRevisionsAfterRollback,
   listRevisions,
+  type RevisionOrigin,
   withRollbackAuth,
 } from "../../../model/service/revision.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
@@ -27,7 +28,7 @@ export function rollBackTo(
 ): CommandResult {
   const { now } = context;
   const service = getRequestedService(requireRow(draft, "service", id));
-  const { number, spec, specVersion } = getCurrentRevision(service);
+  const { number, spec } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
   const target = service.revisions?.find((candidate) => candidate.number === revision);
   if (target === undefined)
@@ -42,17 +43,28 @@ export function rollBackTo(
   const requested = withStoppedLabel(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkWithFeatures(draft, to.spec, { service, context, isRollback: true });
+  const message = `manually requested rollback to revision ${revision}`;
+  draft.put("service", getRestoredService(service, to, { now, by, message }));
+  return { warnings };
+}
+
+/** Returns the service at the start of a rollback to a validated spec. */
+export function getRestoredService(
+  service: ConfiguredService,
+  to: Pick<ConfiguredService, "spec" | "specVersion">,
+  { now, by, message }: RevisionOrigin & { readonly message: string },
+): ConfiguredService {
+  const { spec, specVersion } = service;
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
   const rolledBack: ConfiguredService = {
     ...rest,
     ...getRevisionsAfterRollback(service, to, { now, by }),
     previousSpec: spec,
     previousSpecVersion: specVersion,
-    ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
+    ...getRollbackStatus(service, message, now),
     ...getRolledBackJobFields(service, to.spec, now),
   };
-  draft.put("service", finalizeManualRollback(service, rolledBack));
-  return { warnings };
+  return finalizeManualRollback(service, rolledBack);
 }
 
 /** Stops reporting an automatic rollback as a problem. The failed revision stays marked in the history. */

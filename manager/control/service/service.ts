@@ -285,7 +285,7 @@ function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void 
   throw notImplemented(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
 }
 
-function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
+export function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
   if (before.Name !== after.Name) throw unsupportedError("renaming services is not supported");
   if (getMode(before.Mode).kind !== getMode(after.Mode).kind)
     throw unsupportedError("service mode change is not allowed");
@@ -316,7 +316,7 @@ function applyNoOpUpdate(
  * Returns a spec version that no revision or remaining task uses. If the version were reused, an old task with that
  * version would be considered up to date.
  */
-function getNextSpecVersion(draft: Draft, service: ConfiguredService): number {
+export function getNextSpecVersion(draft: Draft, service: ConfiguredService): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
     (revision) => revision.specVersion,
   );

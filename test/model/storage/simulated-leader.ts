@@ -3,6 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { createBackupController } from "../../../manager/features/backups/io/backup-controller.ts";
 import { createMoveController } from "../../../manager/features/moves/io/move-controller.ts";
+import { createStackController } from "../../../manager/features/stacks/io/stack-controller.ts";
 import { createStandbyController } from "../../../manager/features/standby/io/standby-controller.ts";
 import type { Controller, Job, LeaderPort } from "../../../manager/io/controller/controller.ts";
 import { VirtualLeader } from "../../../manager/io/controller/test/virtual-leader.ts";
@@ -28,7 +29,7 @@ interface Message extends Pick<PromiseWithResolvers<unknown>, "resolve" | "rejec
 }
 
 /**
- * Runs the real move, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
+ * Runs the real move, stack, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
  * until the simulation delivers them, so that users and faults can act between any two of them.
  */
 export class SimulatedLeader {
@@ -56,6 +57,7 @@ export class SimulatedLeader {
       };
       return [
         createMoveController(port),
+        createStackController(port),
         this.#trackLoading(createBackupController(port)),
         this.#trackLoading(createStandbyController(port)),
       ];

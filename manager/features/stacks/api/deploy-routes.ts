@@ -1,0 +1,140 @@
+import { assertPresent } from "../../../../base/assert.ts";
+import { invalid, SkeinError } from "../../../../base/error.ts";
+import type { Caller } from "../../../../model/cluster/access.ts";
+import type { Command } from "../../../../model/cluster/command.ts";
+import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
+import { readDocument } from "../../../../model/parse/schema.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import type {
+  StackDeployResponse,
+  StackPartResponse,
+  StackRollbackRequest,
+  StackServiceRequest,
+} from "../../../../model/stack/api.ts";
+import type { ManagerBackend } from "../../../api/backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
+import { getIdParameter } from "../../../api/command-route.ts";
+import { parseIdempotencyKey } from "../../../api/forwarding/idempotency.ts";
+import { readJson } from "../../../api/http/body.ts";
+import { pinStoredImage } from "../../../api/image/pin.ts";
+import { getReservedNames, listExtensionLabels, listStackServices } from "../../../api/routes/extension-labels.ts";
+import { listSpecWarnings, parseRegistryAuth } from "../../../api/routes/service.ts";
+import { permissionError } from "../../../authz/rbac/errors.ts";
+import { coversStack } from "../../../authz/rbac/images.ts";
+import type { RequestedService, RequestOptions } from "../control/request.ts";
+import { findStackService } from "../history.ts";
+import { contentSchema, deploySchema, joinContent, rollbackSchema } from "./parse.ts";
+import { createPartStore } from "./parts.ts";
+
+export const deployRoutes = [createRoute("deploy", deploy), createRoute("parts", addPart)];
+export const rollbackRoute = createRoute("rollback", rollBack);
+
+function createRoute(verb: string, handle: ClusterRoute["handle"]): ClusterRoute {
+  return { method: "POST", path: `/skein/v1/stacks/:id/${verb}`, role: "deploy", isRepeatable: true, handle };
+}
+
+export function requireStackAccess(caller: Caller, stack: string): void {
+  if (!coversStack(caller, stack)) throw permissionError(caller, `permission to deploy stack ${stack}`);
+}
+
+async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  requireStackAccess(call.caller, getIdParameter(call));
+  const part = {
+    owner: getPartOwner(call),
+    content: readDocument(contentSchema, readJson(call)),
+    bytes: call.body.length,
+  };
+  return json(201, { ID: manager.getComponent(createPartStore).add(part) } satisfies StackPartResponse);
+}
+
+function getPartOwner(call: Call): string {
+  return JSON.stringify([getIdParameter(call), call.caller.name]);
+}
+
+async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = readDocument(deploySchema, readJson(call));
+  const { Parts = [], Keep = {}, StackNames = [], Prune, Atomic = false } = request;
+  const options = parseOptions(call, request);
+  const { id: stack } = options;
+  const parts = Parts.map((id) => manager.getComponent(createPartStore).take(getPartOwner(call), id));
+  const content = joinContent(stack, [...parts, request]);
+  const services = content.Services.map((service) => toRequestedService(manager, stack, service));
+  const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
+  const keep = (kind: "Networks" | "Secrets" | "Configs"): readonly string[] => [
+    ...(Keep[kind] ?? []),
+    ...content[kind].map(({ Name }) => Name),
+  ];
+  const pruneExcept = { ...Keep, Networks: keep("Networks"), Secrets: keep("Secrets"), Configs: keep("Configs") };
+  return await submit(manager, call, {
+    kind: "deployStack",
+    ...options,
+    services,
+    networks: content.Networks,
+    secrets: content.Secrets,
+    configs: content.Configs,
+    isAtomic: Atomic,
+    ...(dnsNames && { dnsNames }),
+    ...(Prune === true && { pruneExcept }),
+    // The command rejects an invalid spec.
+    warnings: services.flatMap(({ spec }) => tolerateInvalidSpec(() => listSpecWarnings(manager, spec), [])),
+  });
+}
+
+function toRequestedService(
+  manager: ManagerBackend,
+  stack: string,
+  { Spec, DependsOn = [], DeployLabels = [], RegistryAuth = "" }: StackServiceRequest<ServiceSpec>,
+): RequestedService {
+  const view = manager.view();
+  const service = findStackService(view, stack, Spec.Name);
+  const registryAuth = parseRegistryAuth({ headers: { "x-registry-auth": RegistryAuth } });
+  return {
+    ...pinStoredImage(view, Spec, service),
+    dependsOn: DependsOn,
+    extensionLabels: listExtensionLabels(Spec, DeployLabels, service),
+    ...(registryAuth !== undefined && { registryAuth }),
+  };
+}
+
+async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { To: to, ...request } = readDocument(rollbackSchema, readJson(call));
+  return await submit(manager, call, {
+    kind: "rollBackStack",
+    ...parseOptions(call, request),
+    ...(to !== undefined && { to }),
+  });
+}
+
+function parseOptions(call: Call, { Message, DryRun = false, TimeoutMs }: StackRollbackRequest): RequestOptions {
+  const [id, key] = [getIdParameter(call), parseIdempotencyKey(call)];
+  if (!/^[a-zA-Z0-9][\w-]{0,62}$/.test(id))
+    throw invalid("invalid stack name: use up to 63 letters, digits, dashes and underscores");
+  return {
+    id,
+    isDryRun: DryRun,
+    ...(Message !== undefined && { message: Message }),
+    ...(TimeoutMs !== undefined && { timeoutMs: TimeoutMs }),
+    ...(key && { requestKey: key.digest }),
+  };
+}
+
+/** Responds once the revision is stored, and has taken the steps before its first wait. */
+async function submit(
+  manager: ManagerBackend,
+  { signal }: Call,
+  command: Command & { kind: "deployStack" | "rollBackStack" },
+): Promise<ApiResponse> {
+  let result = await manager.submit(command, signal);
+  // A later attempt reports the files that are already stored as unchanged.
+  const { Changes } = assertPresent(result.stack, "the result of a stack command");
+  while (result.hasMore === true && result.stack?.Revision === undefined)
+    result = await manager.submit({ ...command, isResumed: true }, signal);
+  const response: StackDeployResponse = { Unchanged: false, ...result.stack, Changes, Warnings: result.warnings };
+  try {
+    while (result.hasMore === true) result = await manager.submit({ kind: "advanceStack", id: command.id }, signal);
+  } catch (error) {
+    // The revision is accepted. The controller repeats the step, and records a failure in the revision.
+    if (!(error instanceof SkeinError)) throw error;
+  }
+  return json(200, response);
+}

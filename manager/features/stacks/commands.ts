@@ -1,0 +1,101 @@
+import type { ServiceId } from "../../../base/id.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ComposeOrigin } from "../../../model/service/compose-origin.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { StackDeployResponse } from "../../../model/stack/api.ts";
+import { findUnfinishedRevision, type Stack } from "../../../model/stack/stack.ts";
+import { requireService } from "../../authz/rbac/commands.ts";
+import { authorizeNewReferences } from "../../authz/rbac/service-spec.ts";
+import { done } from "../../control/check.ts";
+import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
+import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-routes.ts";
+import { advance, endRevision } from "./control/advance.ts";
+import type { DeployRequest, RequestOptions } from "./control/request.ts";
+import { restoreService } from "./control/restore-service.ts";
+import type { RollbackRequest } from "./control/rollback.ts";
+import { submitRevision } from "./control/submit.ts";
+import { getDeploy } from "./history.ts";
+
+type StackCommand =
+  | ({ readonly kind: "deployStack" } & DeployRequest)
+  | ({ readonly kind: "rollBackStack" } & RollbackRequest)
+  /** Takes the steps that are due, with the permissions of the revision's author. */
+  | { readonly kind: "advanceStack"; readonly id: string }
+  /** Sent by the controller if the planner has rejected the result of a step. */
+  | { readonly kind: "failStackRevision"; readonly id: string; readonly revision: number; readonly error: string }
+  /** A step of the rollback to the stack's revision `to`. */
+  | {
+      readonly kind: "restoreStackService";
+      readonly id: ServiceId;
+      readonly spec: ServiceSpec;
+      readonly registryAuth?: string;
+      readonly composeFile?: ComposeOrigin;
+      readonly to: number;
+    };
+
+declare module "../../../model/cluster/command.ts" {
+  interface CommandTypes {
+    readonly stacks: StackCommand;
+  }
+  interface CommandResult {
+    readonly stack?: StackDeployResponse;
+    /** Set if the stack's command has left work for another Raft entry. */
+    readonly hasMore?: boolean;
+  }
+}
+
+export const commands: CommandTable<StackCommand> = {
+  deployStack: {
+    routes: deployRoutes,
+    access,
+    audit: createAuditRule("deploy"),
+    isCompound: true,
+    apply: submitRevision,
+  },
+  rollBackStack: {
+    routes: [rollbackRoute],
+    access,
+    audit: createAuditRule("rollback"),
+    isCompound: true,
+    apply: submitRevision,
+  },
+  advanceStack: {
+    access,
+    audit: "none",
+    isCompound: true,
+    apply: (draft, { id }, context) => ({ warnings: [], hasMore: advance(draft, id, context) }),
+  },
+  failStackRevision: {
+    access: "admin",
+    audit: "none",
+    isCompound: true,
+    apply: (draft, { id, revision: number, error }, context) => {
+      const revision = findUnfinishedRevision(draft.stack(id));
+      if (revision?.number === number)
+        endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
+      return done;
+    },
+  },
+  restoreStackService: {
+    access: ({ id, spec }, caller, rows) =>
+      authorizeNewReferences(caller, spec, { ...rows, before: getRequestedService(requireService(rows, id)).spec }),
+    audit: { table: "service", action: "service rollback", getDetails: ({ to }) => [`to stack revision ${to}`] },
+    apply: restoreService,
+  },
+};
+
+function access({ id }: { readonly id: string }, caller: Caller): void {
+  requireStackAccess(caller, id);
+}
+
+function createAuditRule(verb: string): AuditRule<RequestOptions, "stack"> {
+  const getLast = (stack: Stack | undefined): number | undefined => stack?.revisions.at(-1)?.number;
+  return {
+    table: "stack",
+    action: ({ isDryRun }) => `stack ${verb}${isDryRun === true ? " --dry-run" : ""}`,
+    getSubject: ({ id }) => id,
+    getDetails: (_, { before, after }) =>
+      (getLast(after) ?? 0) > (getLast(before) ?? 0) ? [`revision ${getLast(after)}`] : [],
+  };
+}

@@ -1,0 +1,218 @@
+import { limits } from "../../../../base/limit.ts";
+import { newMeta } from "../../../../model/cluster/meta.ts";
+import type { Change } from "../../../../model/cluster/view.ts";
+import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { StackDeployResponse } from "../../../../model/stack/api.ts";
+import {
+  findUnfinishedRevision,
+  getPlanId,
+  type StackRevision,
+  type StackSpec,
+} from "../../../../model/stack/stack.ts";
+import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
+import { countJsonBytes, EntrySize } from "../../../store/entry-size.ts";
+import { evaluateHealth } from "../health.ts";
+import {
+  type Deploy,
+  findLastSuccess,
+  getDeploy,
+  hasSameSpecs,
+  listRecordedServices,
+  listServices,
+  listWrittenNames,
+} from "../history.ts";
+import { type CheckResult, checkProposal, type Proposal } from "./check.ts";
+import { type PlanContents, PlanRecorder } from "./record.ts";
+import type { Actor } from "./request.ts";
+import { forgetStack, listUnusedObjects, putRevision, removeObjects, trimHistory } from "./retention.ts";
+
+export interface Admission {
+  readonly response: StackDeployResponse;
+  /** Set if only a part of the revision fits into this Raft entry. The caller must submit the request again. */
+  readonly isPartial?: true;
+}
+
+/** Leaves room for one more file or spec, and for the plan. */
+const storedBytesMax = limits.proposalBytesMax / 2;
+const requestKeysMax = 20;
+
+interface Candidate {
+  readonly proposal: Proposal;
+  readonly checked: CheckResult;
+  readonly contents: PlanContents;
+  readonly imported: PlanContents | undefined;
+  readonly newSpecs: readonly StackSpec[];
+  readonly response: StackDeployResponse;
+}
+
+/** Checks a deploy or rollback, and stores it as the stack's next revision. A dry run differs only in that it stores nothing. */
+export function admit(draft: Draft, proposal: Proposal, actor: Actor): Admission {
+  const { id: stack, isDryRun, requestKey } = proposal;
+  const candidate = prepare(draft, proposal, actor);
+  const { checked, response } = candidate;
+  const unfinished = findUnfinishedRevision(draft.stack(stack));
+  const isUnchanged = unfinished === undefined && proposal.isAutomatic !== true && isDeployed(draft, candidate, actor);
+  if (isUnchanged || listServices(checked.outcome, stack).length === 0)
+    return {
+      response: { ...applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor), Unchanged: isUnchanged },
+    };
+  if (unfinished !== undefined && isSameDeploy(getDeploy(draft, stack, unfinished), candidate, actor)) {
+    if (isDryRun === true) return { response };
+    const requestKeys = [...(unfinished.requestKeys ?? []), ...(requestKey === undefined ? [] : [requestKey])];
+    putRevision(draft, stack, { ...unfinished, requestKeys: requestKeys.slice(-requestKeysMax) });
+    return { response: { ...response, Revision: unfinished.number } };
+  }
+  if (isDryRun === true) {
+    const { Revision: _, ...predicted } = storeRevision(checked.outcome, candidate, actor);
+    const removals = listUnusedObjects(checked.outcome, stack, proposal.pruneExcept).map(({ change }) => change);
+    return { response: { ...predicted, Changes: [...predicted.Changes, ...removals] } };
+  }
+  if (storePart(draft, candidate, actor)) return { response, isPartial: true };
+  mergeDraft(draft, checked.objects);
+  return { response: storeRevision(draft, candidate, actor) };
+}
+
+function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
+  const { id: stack, rollbackTo } = proposal;
+  const checked = checkProposal(draft, proposal, actor);
+  const recorder = new PlanRecorder(checked.objects, stack, actor.context);
+  const needsImport = !hasHistory(draft, stack) && listServices(draft, stack).length > 0;
+  const imported = needsImport ? recorder.recordImport() : undefined;
+  const contents = recorder.recordRevision(checked, imported);
+  const response = {
+    Unchanged: false,
+    ...(rollbackTo !== undefined && { RollbackTo: rollbackTo }),
+    Changes: checked.changes,
+    Warnings: checked.warnings,
+  };
+  return { proposal, checked, contents, imported, newSpecs: recorder.newSpecs, response };
+}
+
+function hasHistory(draft: Draft, stack: string): boolean {
+  return (draft.stack(stack)?.revisions.length ?? 0) > 0;
+}
+
+/** Whether the services are healthy and have the requested specs, and the history already records that as a success. */
+function isDeployed(draft: Draft, { proposal, checked, contents }: Candidate, { context }: Actor): boolean {
+  if (checked.changes.some(({ Effect }) => Effect !== "keep")) return false;
+  const success = findLastSuccess(draft, proposal.id);
+  const recordedIds = new Set(success && listRecordedServices(success.plan).map(({ specId }) => specId));
+  if (hasHistory(draft, proposal.id) && contents.services.some(({ specId }) => !recordedIds.has(specId))) return false;
+  const isHealthy = checked.services.every(({ after }) => {
+    const health = evaluateHealth(draft, after);
+    return health.kind === "running" && health.stableAt <= context.now && health.isUnconfirmed !== true;
+  });
+  return isHealthy && countBytes(checked.outcome.changes()) < storedBytesMax;
+}
+
+/** Applies a request that has nothing to wait for. It can still bring new registry credentials, or prune objects. */
+function applyAtOnce(draft: Draft, { proposal, checked, response }: Candidate, actor: Actor): StackDeployResponse {
+  mergeDraft(draft, checked.objects);
+  mergeDraft(draft, checked.outcome);
+  if (listServices(draft, proposal.id).length === 0) forgetStack(draft, proposal.id);
+  const { removed, warnings } = removeObjects(
+    draft,
+    listUnusedObjects(draft, proposal.id, proposal.pruneExcept),
+    actor,
+  );
+  return { ...response, Changes: [...response.Changes, ...removed], Warnings: [...response.Warnings, ...warnings] };
+}
+
+/** Whether the unfinished revision is going to do exactly what the request asks for, as when a CI job is run again. */
+function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate, { author }: Actor): boolean {
+  const { plan, revision } = deploy;
+  const written = listWrittenNames(deploy);
+  return (
+    checked.objects.empty &&
+    hasSameSpecs(plan.services, contents.services) &&
+    contents.services.every(({ name, effect }) => effect === "keep" || !written.has(name)) &&
+    isSame(
+      plan.services.map(({ dependsOn }) => dependsOn),
+      contents.services.map(({ dependsOn }) => dependsOn),
+    ) &&
+    isSame(plan.others.map(({ name }) => name).sort(), contents.others.map(({ name }) => name).sort()) &&
+    isSame(plan.registryAuths, contents.registryAuths) &&
+    (plan.pruneExcept === undefined) === (proposal.pruneExcept === undefined) &&
+    plan.timeoutMs === proposal.timeoutMs &&
+    plan.caller?.grantId === author.caller?.grantId &&
+    revision.rollbackTo === proposal.rollbackTo &&
+    (revision.isAtomic === true) === (proposal.isAtomic === true)
+  );
+}
+
+/**
+ * If the revision exceeds one Raft entry, stores some of its files and specs, which affects no service, and returns true.
+ * The next attempt finds them by their content. Files come first, because specs contain their IDs.
+ */
+function storePart(draft: Draft, { proposal, checked, newSpecs }: Candidate, actor: Actor): boolean {
+  const specs = newSpecs.map((row): Change => ({ table: "stackSpec", id: row.id, row }));
+  const files = checked.objects.changes().filter(({ table }) => table === "secret" || table === "config");
+  if (countBytes([...files, ...specs]) <= storedBytesMax) return false;
+  ensureStack(draft, proposal.id, actor);
+  let bytes = 0;
+  for (const { table, row } of [...files, ...specs]) {
+    if (row !== undefined && bytes < storedBytesMax) draft.put(table, row);
+    bytes += countJsonBytes(row);
+  }
+  return true;
+}
+
+export function countBytes(changes: readonly Change[]): number {
+  const size = new EntrySize();
+  for (const change of changes) if (change.table !== "audit") size.add(change);
+  return size.bytes;
+}
+
+function ensureStack(draft: Draft, id: string, { context }: Actor): void {
+  if (draft.stack(id) === undefined) draft.put("stack", { id, meta: newMeta(context.now), revisions: [] });
+}
+
+function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackDeployResponse {
+  const { id: stack, message, isAtomic, rollbackTo, requestKey, dnsNames, pruneExcept, timeoutMs } = candidate.proposal;
+  const [{ now }, { by, ...permissions }] = [actor.context, actor.author];
+  ensureStack(draft, stack, actor);
+  for (const row of candidate.newSpecs) draft.put("stackSpec", row);
+  if (candidate.imported !== undefined) storeImport(draft, stack, candidate.imported, actor);
+  const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + 1;
+  const unfinished = findUnfinishedRevision(draft.stack(stack));
+  if (unfinished !== undefined)
+    putRevision(draft, stack, { ...unfinished, state: "superseded", supersededBy: number, finishedAt: now });
+  const response = { ...candidate.response, Revision: number, ...(unfinished && { Supersedes: unfinished.number }) };
+  draft.put("stackPlan", {
+    id: getPlanId(stack, number),
+    meta: newMeta(now),
+    ...candidate.contents,
+    ...permissions,
+    ...(dnsNames && { dnsNames }),
+    ...(pruneExcept && { pruneExcept }),
+    ...(timeoutMs !== undefined && { timeoutMs }),
+    response,
+  });
+  putRevision(draft, stack, {
+    number,
+    ...(rollbackTo === undefined ? { kind: "deploy" } : { kind: "rollback", rollbackTo }),
+    state: "deploying",
+    createdAt: now,
+    step: 0,
+    stepAt: now,
+    ...(by !== undefined && { by }),
+    ...(message !== undefined && { message }),
+    ...(isAtomic === true && { isAtomic }),
+    ...(requestKey !== undefined && { requestKeys: [requestKey] }),
+  });
+  trimHistory(draft, stack);
+  return response;
+}
+
+/** The imported specs are a rollback target only if they are known to work. */
+function storeImport(draft: Draft, stack: string, contents: PlanContents, { context: { now } }: Actor): void {
+  const broken = listServices(draft, stack).find((service) => evaluateHealth(draft, service).kind !== "running");
+  const result: Pick<StackRevision, "state" | "error"> =
+    broken === undefined
+      ? { state: "succeeded" }
+      : { state: "failed", error: `service ${broken.spec.Name} had not converged` };
+  const response = { Unchanged: true, Changes: [], Warnings: [] };
+  draft.put("stackPlan", { id: getPlanId(stack, 1), meta: newMeta(now), ...contents, response });
+  const times = { createdAt: now, finishedAt: now, stepAt: now };
+  putRevision(draft, stack, { number: 1, kind: "import", ...result, ...times, step: contents.steps.length });
+}

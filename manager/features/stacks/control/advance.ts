@@ -1,0 +1,143 @@
+import { SkeinError } from "../../../../base/error.ts";
+import { limits } from "../../../../base/limit.ts";
+import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
+import type { Context } from "../../../control/context.ts";
+import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
+import { decide, type Ending, hasJobFailed } from "../decide.ts";
+import { evaluateHealth, type Health } from "../health.ts";
+import { type Deploy, findLastSuccess, findStackService, getDeploy } from "../history.ts";
+import { admit, countBytes } from "./admit.ts";
+import { type Actor, attempt, toActor } from "./request.ts";
+import { forgetStack, listUnusedObjects, putRevision, removeObjects } from "./retention.ts";
+import { proposeRollback, toRequestedService } from "./rollback.ts";
+import { applyStep } from "./steps.ts";
+
+/** Leaves room in the Raft entry for the tasks that the planner adds. */
+const stepBytesMax = limits.entryBytesMax / 3;
+const errorLengthMax = 2_000;
+
+/**
+ * Takes the stack's steps up to the next wait. A step and the new position are written together, so no step runs twice.
+ * Returns true if further steps are due, but do not fit into this Raft entry.
+ */
+export function advance(draft: Draft, name: string, context: Context): boolean {
+  const { now } = context;
+  const healths = new Map<ConfiguredService, Health>();
+  const getHealth = (service: ConfiguredService): Health => {
+    // The planner has not seen this write yet, so the tasks say nothing about it.
+    if (draft.touched("service", service.id)) return { kind: "starting", message: "its tasks are being planned" };
+    const health = healths.get(service) ?? evaluateHealth(draft, service);
+    healths.set(service, health);
+    return health;
+  };
+  for (let stack = draft.stack(name); stack !== undefined; stack = draft.stack(name)) {
+    const [decision, revision] = [decide(stack, { view: draft, now, getHealth }), stack.revisions.at(-1)];
+    if (decision.kind === "forget") forgetStack(draft, name);
+    if (decision.kind === "forget" || decision.kind === "wait" || revision === undefined) break;
+    const deploy = getDeploy(draft, name, revision);
+    if (decision.kind === "mark") putRevision(draft, name, { ...revision, state: decision.state, stepAt: now });
+    else if (decision.kind === "end") {
+      // A network can be pruned only after the planner has stopped the tasks of the removed services.
+      if (draft.changes().some(({ table }) => table === "service")) return true;
+      endRevision(draft, deploy, decision, context);
+      break;
+    } else if (countBytes(draft.changes()) >= stepBytesMax) return true;
+    else if (!takeSteps(draft, deploy, context)) break;
+  }
+  return false;
+}
+
+/** Passes one wait, or applies the steps before the next wait. Returns false if a step was rejected. */
+function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
+  const { stack, plan, revision } = deploy;
+  const remaining = plan.steps.slice(revision.step);
+  const end = remaining.findIndex(({ kind }) => kind === "wait" || kind === "verify");
+  const moveBy = (count: number): Deploy => {
+    const next = { ...revision, state: "deploying", step: revision.step + count, stepAt: context.now } as const;
+    putRevision(draft, stack, next);
+    return { ...deploy, revision: next };
+  };
+  const { caller, dnsNames, registryAuths } = plan;
+  if (end !== 0 && caller?.grantId !== undefined && draft.get("grant", caller.grantId) === undefined) {
+    endRevision(
+      draft,
+      deploy,
+      { kind: "end", state: "cancelled", error: `the access of ${caller.name} was revoked` },
+      context,
+    );
+    return false;
+  }
+  const entries = end === 0 ? [] : [...plan.services, ...plan.reservations];
+  const services = new Map(entries.map((entry) => [entry.name, toRequestedService(draft, entry, registryAuths)]));
+  const input = { ...getActor(deploy, context), stack, services, dnsNames, rollbackTo: revision.rollbackTo };
+  let [count, bytes] = [0, 0];
+  for (const step of end < 0 ? remaining : remaining.slice(0, end)) {
+    const nested = createDraft(draft);
+    const result = attempt(() => applyStep(nested, step, input));
+    if (result instanceof SkeinError) {
+      const failure = "name" in step && { failure: { Service: step.name, Cause: "rejected" } as const };
+      endRevision(draft, moveBy(count), { kind: "end", state: "failed", error: result.message, ...failure }, context);
+      return false;
+    }
+    mergeDraft(draft, nested);
+    count += 1;
+    bytes += countBytes(nested.changes());
+    if (bytes >= stepBytesMax) break;
+  }
+  moveBy(Math.max(1, count));
+  return true;
+}
+
+function getActor({ plan, revision }: Deploy, context: Context): Actor {
+  return toActor({ ...plan, ...revision }, context);
+}
+
+export function endRevision(draft: Draft, deploy: Deploy, { state, error, failure }: Ending, context: Context): void {
+  const { stack, plan } = deploy;
+  const actor = getActor(deploy, context);
+  const revision = {
+    ...deploy.revision,
+    state,
+    finishedAt: context.now,
+    ...(error !== undefined && { error: error.slice(0, errorLengthMax) }),
+    ...(failure && { failure }),
+  };
+  putRevision(draft, stack, revision);
+  if (state === "cancelled") return;
+  const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
+  const { removed, warnings } = removeObjects(draft, unused, actor);
+  const laterWarnings = [
+    ...warnings,
+    ...(state === "succeeded" ? listToleratedProblems(draft, deploy) : []),
+    ...(state === "failed" && revision.isAtomic === true ? rollBack(draft, { ...deploy, revision }, actor) : []),
+  ];
+  if (removed.length + laterWarnings.length > 0)
+    draft.put("stackPlan", { ...plan, removed: [...(plan.removed ?? []), ...removed], laterWarnings });
+}
+
+function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly string[] {
+  return plan.services.flatMap(({ name }) => {
+    const service = findStackService(draft, stack, name);
+    if (service === undefined) return [];
+    const health = evaluateHealth(draft, service);
+    if (isJob(service.spec) && hasJobFailed(health))
+      return [`job ${name} has failed, which does not stop a rollback. For details, run: skein service logs ${name}`];
+    const isUnconfirmed = health.kind === "running" && health.isUnconfirmed === true;
+    return isUnconfirmed ? [`service ${name} may not be running, because the node of a task is down`] : [];
+  });
+}
+
+/** Starts the rollback of a failed atomic deploy, with the permissions of its author. Returns warnings. */
+function rollBack(draft: Draft, { stack, revision }: Deploy, actor: Actor): readonly string[] {
+  const to = findLastSuccess(draft, stack)?.revision.number;
+  if (to === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
+  const nested = createDraft(draft);
+  const request = { id: stack, to, isAutomatic: true, message: `revision ${revision.number} failed` };
+  const result = attempt(() => admit(nested, proposeRollback(nested, request, actor), actor));
+  if (result instanceof SkeinError) return [`failed to roll back stack ${stack} to revision ${to}: ${result.message}`];
+  if (result.isPartial === true) return [`stack ${stack} was not rolled back: run "skein stack rollback ${stack}"`];
+  mergeDraft(draft, nested);
+  const { Revision, Warnings } = result.response;
+  if (Revision !== undefined) putRevision(draft, stack, { ...revision, rolledBackBy: Revision });
+  return Warnings;
+}

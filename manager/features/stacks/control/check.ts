@@ -1,0 +1,159 @@
+import { assertPresent } from "../../../../base/assert.ts";
+import { omit } from "../../../../base/collections.ts";
+import { asId } from "../../../../base/id.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { dependsOnLabel } from "../../../../model/labels/stack.ts";
+import type { NetworkSpec } from "../../../../model/network/network.ts";
+import { validateServiceSpec } from "../../../../model/parse/service-check.ts";
+import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
+import { isCanaryPhase, isHeld } from "../../../../model/release/hold.ts";
+import { isUnpinnedFormOf } from "../../../../model/service/canonical-spec.ts";
+import { type ConfiguredService, isJob, isUpdatePaused } from "../../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import { type DeployStep, orderDeploy } from "../../../../model/stack/order.ts";
+import { shareImage } from "../../../control/service/share-image.ts";
+import { isSameStackObject } from "../../../control/service/stack.ts";
+import { createDraft, type Draft } from "../../../store/draft.ts";
+import { findStackService, listServices } from "../history.ts";
+import { mapNetworks } from "../recorded-spec.ts";
+import { resolveFiles, storeFiles } from "./files.ts";
+import { requireAuthServices, requireUnusedForAuth } from "./forward-auth.ts";
+import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
+import { applyStep } from "./steps.ts";
+
+/** A deploy, or a rollback in the form of a deploy. */
+export interface Proposal extends DeployRequest {
+  /** The names of the services to remove. */
+  readonly pruned: readonly string[];
+  readonly rollbackTo?: number;
+  /** Set for the rollback of an atomic deploy, which the history records even if the services have rolled back on their own. */
+  readonly isAutomatic?: boolean;
+}
+
+export interface CheckedService {
+  readonly requested: RequestedService;
+  readonly before: ConfiguredService | undefined;
+  readonly after: ConfiguredService;
+  readonly change: StackObjectChange;
+}
+
+export interface CheckResult {
+  /** Holds the new networks, secrets and configs. */
+  readonly objects: Draft;
+  /** Holds the effect of all steps, on top of `objects`. */
+  readonly outcome: Draft;
+  readonly services: readonly CheckedService[];
+  readonly reservations: readonly ServiceSpec[];
+  /** The services that are neither deployed nor removed. */
+  readonly others: readonly ConfiguredService[];
+  readonly steps: readonly DeployStep[];
+  readonly changes: readonly StackObjectChange[];
+  readonly warnings: readonly string[];
+}
+
+/** Validates and authorizes a whole revision by executing all of its steps in nested drafts. `draft` stays unchanged. */
+export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): CheckResult {
+  const { id: stack, pruned, dnsNames, rollbackTo } = proposal;
+  const objects = createDraft(draft);
+  const warnings = [...proposal.warnings];
+  const networks = proposal.networks.map((spec) => createNetwork(objects, spec, actor, warnings));
+  const files = storeFiles(objects, proposal, actor);
+  const requested = proposal.services.map((service) =>
+    withSubject(`service ${service.spec.Name}`, (): RequestedService => {
+      const spec = resolveFiles(objects, service.spec, files, actor);
+      // A rollback may restore a spec that only an older version accepts.
+      if (rollbackTo !== undefined) return { ...service, spec };
+      validateServiceSpec(spec);
+      shareImage(objects, service, actor.context);
+      return { ...service, spec: withoutNewOrderLabel(findStackService(draft, stack, spec.Name), spec) };
+    }),
+  );
+  const [specs, existing] = [requested.map(({ spec }) => spec), listServices(draft, stack)];
+  const handledNames = new Set([...specs.map(({ Name }) => Name), ...pruned]);
+  const others = existing.filter(({ spec }) => !handledNames.has(spec.Name) && !isReservation(spec));
+  requireUnusedForAuth(draft, stack, specs, pruned);
+  const order = orderDeploy({ stack, services: requested, existing: existing.map(({ spec }) => spec), pruned });
+  const reservations = order.reservations.map(parseServiceSpec);
+  const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
+  const input = { ...actor, stack, dnsNames, rollbackTo, services: new Map(all.map((each) => [each.spec.Name, each])) };
+  const outcome = createDraft(objects);
+  warnings.push(...files.warnings, ...order.steps.flatMap((step) => applyStep(outcome, step, input)));
+  requireAuthServices(outcome, specs);
+
+  const services = requested.map((service) => describeService(draft, outcome, service, proposal));
+  const Details = [rollbackTo === undefined ? "not in the file" : `not in revision ${rollbackTo}`];
+  const changes: readonly StackObjectChange[] = [
+    ...services.map(({ change }) => change),
+    ...pruned.map((Name) => ({ Kind: "service", Name, Effect: "remove", Details }) as const),
+    ...others.map(({ spec: { Name } }) => ({ Kind: "service", Name, Effect: "keep", Details }) as const),
+    ...networks,
+    ...files.changes,
+  ];
+  return {
+    objects,
+    outcome,
+    services,
+    reservations,
+    others,
+    steps: order.steps,
+    changes,
+    warnings: [...new Set(warnings)],
+  };
+}
+
+function createNetwork(draft: Draft, spec: NetworkSpec, actor: Actor, warnings: string[]): StackObjectChange {
+  const existing = draft.networkByName(spec.Name);
+  const isNew = existing === undefined || !isSameStackObject(existing.spec, spec);
+  const create = (): readonly string[] => executeAs(draft, { kind: "createNetwork", spec }, actor).warnings;
+  if (isNew) warnings.push(...withSubject(`network ${spec.Name}`, create));
+  return { Kind: "network", Name: spec.Name, Effect: isNew ? "create" : "keep", Details: [] };
+}
+
+/**
+ * Services from an older version or from `docker stack deploy` lack the label for `depends_on`. Adding it must not run a
+ * job again, or replace an update in progress.
+ */
+function withoutNewOrderLabel(service: ConfiguredService | undefined, spec: ServiceSpec): ServiceSpec {
+  if (service === undefined || service.spec.Labels[dependsOnLabel] !== undefined) return spec;
+  const isUnscheduledJob = isJob(service.spec) && service.runs === undefined;
+  const isUpdating = service.updateStatus?.state.endsWith("completed") === false;
+  return isUnscheduledJob || isUpdating ? { ...spec, Labels: omit(spec.Labels, [dependsOnLabel]) } : spec;
+}
+
+function describeService(
+  draft: Draft,
+  outcome: Draft,
+  requested: RequestedService,
+  proposal: Proposal,
+): CheckedService {
+  const { Name, TaskTemplate } = requested.spec;
+  const before = findStackService(draft, proposal.id, Name);
+  const after = assertPresent(findStackService(outcome, proposal.id, Name), `the deployed service ${Name}`);
+  const { Image } = after.spec.TaskTemplate.ContainerSpec;
+  const nameIfNew = (id: string): string => draft.network(asId(id))?.id ?? outcome.network(asId(id))?.spec.Name ?? id;
+  const change: StackObjectChange = {
+    Kind: "service",
+    Name,
+    ...describeEffect(before, after),
+    ...(proposal.isDryRun === true && { Spec: mapNetworks(after.spec, nameIfNew) }),
+    ...(isUnpinnedFormOf(TaskTemplate.ContainerSpec.Image, Image) && { KeptImage: Image }),
+  };
+  return { requested, before, after, change };
+}
+
+function describeEffect(
+  before: ConfiguredService | undefined,
+  after: ConfiguredService,
+): Pick<StackObjectChange, "Effect" | "Details"> {
+  if (before === undefined) return { Effect: "create", Details: [] };
+  const restart = (...Details: string[]) => ({ Effect: "restart", Details }) as const;
+  if (after.specVersion !== before.specVersion) return restart();
+  if (after.jobIteration !== before.jobIteration)
+    return after.spec === before.spec ? restart("the last run failed") : restart();
+  if (isUpdatePaused(before) && !isUpdatePaused(after))
+    return restart(`${after.spec.Mode.Replicated?.Replicas === 0 ? "ends" : "resumes"} the paused update`);
+  if (isHeld(before) && isHeld(after) && after.updateStatus.hold.phase !== before.updateStatus.hold.phase)
+    return restart(`retries the ${isCanaryPhase(after.updateStatus.hold) ? "canary tasks" : "release command"}`);
+  return { Effect: after.spec === before.spec ? "keep" : "change", Details: [] };
+}

@@ -1,0 +1,188 @@
+import { invalid } from "../../../../base/error.ts";
+import { asId } from "../../../../base/id.ts";
+import { listRouteReferences } from "../../../../model/http/claims.ts";
+import { getServiceSettings } from "../../../../model/labels/settings.ts";
+import { validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../../../model/service/secret.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import { AuthorizationError } from "../../../authz/rbac/errors.ts";
+import { getOwner } from "../../../authz/rbac/stack-owner.ts";
+import { isVisible } from "../../../authz/rbac/visible-view.ts";
+import { isSameContent, type SecretOrConfigKind } from "../../../control/secret-config.ts";
+import { isSameStackObject } from "../../../control/service/stack.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { referenceKey } from "../../../store/index.ts";
+import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
+import { listServices } from "../history.ts";
+import { type Actor, type DeployRequest, executeAs, withSubject } from "./request.ts";
+
+/* Secrets and configs are immutable, so a changed file is stored as a new version: NAME, NAME.2, NAME.3 and so on. */
+
+type FileRow = Secret | Config;
+
+/** On every version except the first. The value is the name of the first version. */
+const versionLabel = "skein.version-of";
+
+export const fileKinds = ["secret", "config"] as const;
+
+interface StoredFiles {
+  /** Maps the `referenceKey` of a requested name to the name of the chosen version. */
+  readonly names: Map<string, string>;
+  readonly changes: StackObjectChange[];
+  readonly warnings: string[];
+}
+
+export function storeFiles(draft: Draft, request: DeployRequest, actor: Actor): StoredFiles {
+  const stored: StoredFiles = { names: new Map(), changes: [], warnings: [] };
+  const { id: stack, isResumed } = request;
+  const used = new Set(listServices(draft, stack).flatMap(({ spec }) => listFileKeys(spec)));
+  const isForeign = ({ spec }: FileRow): boolean => ![stack, ""].includes(getOwner(spec.Labels));
+  for (const kind of fileKinds.filter((each) => request[`${each}s`].length > 0)) {
+    const families = groupVersions([...draft.all(kind)].filter((row) => isVisibleTo(actor, kind, row)));
+    // After a rollback, the version in use is not the newest. A concurrent request can follow a stored part.
+    const findVersion = (spec: SecretOrConfigSpec): FileRow | undefined => {
+      const versions = families.get(spec.Name) ?? [];
+      const equal = versions.filter((row) => isSameContent(row.spec, spec));
+      const inUse = equal.findLast((row) => used.has(referenceKey(kind, row.spec.Name)));
+      return inUse ?? equal.findLast((row) => isResumed === true || row === versions.at(-1));
+    };
+    for (const requested of request[`${kind}s`]) {
+      const foreign = families.get(requested.Name)?.find(isForeign);
+      const needsCopy = foreign !== undefined && findVersion(requested) === undefined;
+      const spec = needsCopy ? { ...requested, Name: `${stack}_${requested.Name}` } : requested;
+      const [existing, versions = []] = [findVersion(spec), families.get(spec.Name)];
+      const change = withSubject(`${kind} ${requested.Name}`, (): StackObjectChange => {
+        if (needsCopy && (versions.some(isForeign) || request[`${kind}s`].some(({ Name }) => Name === spec.Name)))
+          throw invalid("the name belongs to another stack: choose another name, or declare it as external");
+        if (existing === undefined) return createVersion(draft, { kind, spec, newest: versions.at(-1) }, actor);
+        return isForeign(existing)
+          ? toChange(kind, existing.spec, "keep")
+          : relabel(draft, { kind, spec, existing }, actor);
+      });
+      stored.names.set(referenceKey(kind, requested.Name), change.Name);
+      stored.changes.push(change);
+      if (foreign === undefined) continue;
+      const effect = needsCopy ? `this stack's content is stored as ${change.Name}` : "both stacks use it";
+      stored.warnings.push(
+        `${kind} ${requested.Name} belongs to stack ${getOwner(foreign.spec.Labels)} and is not changed, so ${effect}: remove its "name", or declare it as external`,
+      );
+    }
+  }
+  return stored;
+}
+
+interface FileRequest {
+  readonly kind: SecretOrConfigKind;
+  readonly spec: SecretOrConfigSpec;
+}
+
+function createVersion(
+  draft: Draft,
+  { kind, spec, newest }: FileRequest & { readonly newest: FileRow | undefined },
+  actor: Actor,
+): StackObjectChange {
+  const next = newest === undefined ? spec : toVersion(spec, `${spec.Name}.${getVersionNumber(newest) + 1}`);
+  validateSecretOrConfigSpec(kind, next);
+  executeAs(draft, { kind: kind === "secret" ? "createSecret" : "createConfig", spec: next }, actor);
+  return toChange(kind, next, "create", ...(newest === undefined ? [] : ["new content"]));
+}
+
+function relabel(
+  draft: Draft,
+  { kind, spec, existing }: FileRequest & { readonly existing: FileRow },
+  actor: Actor,
+): StackObjectChange {
+  const update = { version: existing.meta.version, spec: toVersion(spec, existing.spec.Name) };
+  if (isSame(update.spec.Labels, existing.spec.Labels)) return toChange(kind, update.spec, "keep");
+  if (kind === "secret") executeAs(draft, { kind: "updateSecret", id: asId(existing.id), ...update }, actor);
+  else executeAs(draft, { kind: "updateConfig", id: asId(existing.id), ...update }, actor);
+  return toChange(kind, update.spec, "change", "labels");
+}
+
+function toChange(
+  Kind: SecretOrConfigKind,
+  { Name }: SecretOrConfigSpec,
+  Effect: StackObjectChange["Effect"],
+  ...Details: string[]
+): StackObjectChange {
+  return { Kind, Name, Effect, Details };
+}
+
+function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
+  return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
+}
+
+/** Groups secrets or configs by the name of their first version. Each group is sorted oldest first. */
+export function groupVersions(rows: readonly FileRow[]): ReadonlyMap<string, readonly FileRow[]> {
+  const sorted = rows.toSorted((left, right) => getVersionNumber(left) - getVersionNumber(right));
+  return Map.groupBy(sorted, ({ spec }) => {
+    const first = spec.Labels[versionLabel];
+    return first !== undefined && spec.Name.startsWith(`${first}.`) ? first : spec.Name;
+  });
+}
+
+function getVersionNumber({ spec }: FileRow): number {
+  const first = spec.Labels[versionLabel];
+  return (first !== undefined && Number(spec.Name.slice(first.length + 1))) || 1;
+}
+
+function isVisibleTo({ author: { caller } }: Actor, kind: SecretOrConfigKind, row: FileRow): boolean {
+  return caller === undefined || isVisible(caller, kind, row);
+}
+
+interface FileUse {
+  readonly kind: SecretOrConfigKind;
+  readonly name: string;
+  /** Absent for a route, which refers to a file only by name. */
+  readonly id?: string;
+}
+
+export function listFileUses(spec: ServiceSpec): readonly FileUse[] {
+  return [...listMountedFiles(spec.TaskTemplate), ...listRouteReferences(getServiceSettings(spec).routes)];
+}
+
+export function listMountedFiles({ ContainerSpec }: ServiceSpec["TaskTemplate"]): readonly FileUse[] {
+  return [
+    ...(ContainerSpec?.Secrets ?? []).map(
+      ({ SecretName: name, SecretID: id }) => ({ kind: "secret", name, id }) as const,
+    ),
+    ...(ContainerSpec?.Configs ?? []).map(
+      ({ ConfigName: name, ConfigID: id }) => ({ kind: "config", name, id }) as const,
+    ),
+  ];
+}
+
+function listFileKeys(spec: ServiceSpec): readonly string[] {
+  return listFileUses(spec).map(({ kind, name }) => referenceKey(kind, name));
+}
+
+/** Points the spec's mounts and routes at the chosen versions. A hidden object is reported like a missing object. */
+export function resolveFiles(draft: Draft, spec: ServiceSpec, { names }: StoredFiles, actor: Actor): ServiceSpec {
+  const getName = (kind: SecretOrConfigKind, name: string): string => names.get(referenceKey(kind, name)) ?? name;
+  const serviceId = draft.serviceByName(spec.Name)?.id;
+  const resolve = (kind: SecretOrConfigKind, name: string): FileRow => {
+    const row = findReferencedSecretOrConfig(draft, { kind, name: getName(kind, name) }) ?? draft.get(kind, name);
+    // An admin may have mounted the file. The service's own command then decides what a deployer may change.
+    const isMounted = (id: string): boolean =>
+      draft.find("service", kind, id).some((user) => user.id === serviceId && isSameStackObject(user.spec, spec));
+    if (row !== undefined && (isVisibleTo(actor, kind, row) || isMounted(row.id))) return row;
+    throw new AuthorizationError("INVALID", { reason: `${kind} not found: ${name}` });
+  };
+  const container = spec.TaskTemplate.ContainerSpec;
+  const Secrets = container.Secrets?.map((reference) => {
+    const row = resolve("secret", reference.SecretName);
+    return { ...reference, SecretID: row.id, SecretName: row.spec.Name };
+  });
+  const Configs = container.Configs?.map((reference) => {
+    const row = resolve("config", reference.ConfigName);
+    return { ...reference, ConfigID: row.id, ConfigName: row.spec.Name };
+  });
+  const routeLabels = listRouteReferences(getServiceSettings(spec).routes).map(
+    ({ label, kind, name }) => [label, `${kind}:${getName(kind, name)}`] as const,
+  );
+  const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };
+  const Labels = { ...spec.Labels, ...Object.fromEntries(routeLabels) };
+  return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+}

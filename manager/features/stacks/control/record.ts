@@ -1,0 +1,137 @@
+import { getMaximum, omit } from "../../../../base/collections.ts";
+import { newMeta } from "../../../../model/cluster/meta.ts";
+import { compareSpecsSafely } from "../../../../model/compat/services.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { needsImageStore } from "../../../../model/image/lookup.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
+import { dependsOnLabel } from "../../../../model/labels/stack.ts";
+import type { NetworkSpec } from "../../../../model/network/network.ts";
+import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
+import { listRevisions } from "../../../../model/service/revision.ts";
+import type { ConfiguredService } from "../../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { OtherService, PlannedService, StackPlan, StackSpec } from "../../../../model/stack/stack.ts";
+import type { Context } from "../../../control/context.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { getNetworks } from "../../../store/index.ts";
+import { findLastSuccess, listDeploys, listRecordedServices, listServices } from "../history.ts";
+import { toRecordedSpec } from "../recorded-spec.ts";
+import type { CheckedService, CheckResult } from "./check.ts";
+
+export type PlanContents = Pick<
+  StackPlan,
+  "services" | "others" | "reservations" | "steps" | "networks" | "registryAuths"
+>;
+
+/** Builds the contents of revisions, and collects the specs that no stored revision has yet. */
+export class PlanRecorder {
+  readonly newSpecs: StackSpec[] = [];
+  readonly #view: Draft;
+  readonly #stack: string;
+  readonly #context: Context;
+  readonly #specsByName: Map<string, StackSpec[]>;
+
+  /** `view` has the new networks, but the services are unchanged. */
+  constructor(view: Draft, stack: string, context: Context) {
+    this.#view = view;
+    this.#stack = stack;
+    this.#context = context;
+    this.#specsByName = Map.groupBy(view.find("stackSpec", "stack", stack), ({ spec }) => spec.Name);
+  }
+
+  /** Records the services of a stack without a history, so that its first recorded deploy can be rolled back. */
+  recordImport(): PlanContents {
+    const existing = listServices(this.#view, this.#stack).filter(({ spec }) => !isReservation(spec));
+    const registryAuths = listAuths(existing);
+    const services = existing.map(
+      ({ spec, composeFile, registryAuth }): PlannedService => ({
+        ...this.#recordSpec(spec),
+        dependsOn: spec.Labels[dependsOnLabel]?.split(",").map((key) => `${this.#stack}_${key}`) ?? [],
+        ...(registryAuth !== undefined && { auth: registryAuths.indexOf(registryAuth) }),
+        ...(composeFile && { extensionLabels: composeFile.extensionLabels }),
+      }),
+    );
+    const steps = services.map(({ name }) => ({ kind: "write", name }) as const);
+    return { services, others: [], reservations: [], steps, networks: this.#listNetworks(existing), registryAuths };
+  }
+
+  recordRevision(checked: CheckResult, imported: PlanContents | undefined): PlanContents {
+    const ownedNames = new Set(
+      listDeploys(this.#view, this.#stack)
+        .flatMap(({ plan }) => [...plan.services, ...plan.others])
+        .flatMap(({ name, isOwned }) => (isOwned ? [name] : [])),
+    );
+    const success = findLastSuccess(this.#view, this.#stack)?.plan;
+    const known = new Map(
+      (success ? listRecordedServices(success) : imported?.services)?.map((each) => [each.name, each]),
+    );
+    const registryAuths = listAuths(checked.services.map(({ requested }) => requested));
+    return {
+      services: checked.services.map((service) => ({
+        ...this.#recordService(service, registryAuths),
+        ...((service.before === undefined || ownedNames.has(service.after.spec.Name)) && { isOwned: true }),
+      })),
+      others: checked.others.map(({ spec: { Name: name } }): OtherService => {
+        const entry = known.get(name);
+        return entry ? omit(entry, ["auth", "before"]) : { name, ...(ownedNames.has(name) && { isOwned: true }) };
+      }),
+      reservations: checked.reservations.map((spec) => this.#recordSpec(spec)),
+      steps: checked.steps,
+      networks: this.#listNetworks([...checked.services.map(({ after }) => after), ...checked.others]),
+      registryAuths,
+    };
+  }
+
+  #recordService({ requested, before, after, change }: CheckedService, auths: readonly string[]): PlannedService {
+    const { dependsOn, extensionLabels, registryAuth, spec } = requested;
+    return {
+      // The stored spec has the digest that an unresolved tag keeps. An autoscaler's replica count is not recorded.
+      ...this.#recordSpec(parseAutoscale(spec) === undefined ? after.spec : { ...after.spec, Mode: spec.Mode }),
+      effect: change.Effect,
+      dependsOn,
+      ...(registryAuth !== undefined && { auth: auths.indexOf(registryAuth) }),
+      ...(extensionLabels && { extensionLabels }),
+      ...(before && { before: getHighestNumbers(before) }),
+    };
+  }
+
+  #recordSpec(stored: ServiceSpec): PlannedService {
+    const spec = toRecordedSpec(this.#view, stored);
+    const known = this.#specsByName.get(spec.Name) ?? [];
+    let row = known.find((other) => isSame(other.spec, spec)) ?? known.find((other) => isEquivalent(other.spec, spec));
+    if (row === undefined) {
+      row = { id: this.#context.mint(), meta: newMeta(this.#context.now), stack: this.#stack, spec };
+      this.#specsByName.set(spec.Name, [...known, row]);
+      this.newSpecs.push(row);
+    }
+    const isPushed = needsImageStore(this.#view, { spec: spec.TaskTemplate, serviceLabels: spec.Labels });
+    return { name: spec.Name, specId: row.id, effect: "keep", dependsOn: [], ...(isPushed && { isPushed }) };
+  }
+
+  #listNetworks(services: readonly ConfiguredService[]): readonly NetworkSpec[] {
+    return [...new Set(services.flatMap(getNetworks).map(({ Target }) => Target))]
+      .flatMap((id) => this.#view.get("network", id)?.spec ?? [])
+      .filter(({ Labels }) => Labels[stackLabel] === this.#stack);
+  }
+}
+
+/** `isSameSpec` alone would accept a tag in place of a digest. */
+function isEquivalent(left: ServiceSpec, right: ServiceSpec): boolean {
+  const hasSameImage = left.TaskTemplate.ContainerSpec.Image === right.TaskTemplate.ContainerSpec.Image;
+  return hasSameImage && compareSpecsSafely(isSameSpec, left, right);
+}
+
+function listAuths(services: readonly { readonly registryAuth?: string }[]): readonly string[] {
+  return [...new Set(services.flatMap(({ registryAuth }) => registryAuth ?? []))];
+}
+
+function getHighestNumbers(service: ConfiguredService): NonNullable<PlannedService["before"]> {
+  const revisions = listRevisions(service);
+  return {
+    id: service.id,
+    revision: getMaximum(revisions.map(({ number }) => number)),
+    specVersion: getMaximum([service.previousSpecVersion ?? 0, ...revisions.map(({ specVersion }) => specVersion)]),
+  };
+}

@@ -1,0 +1,71 @@
+import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
+import { compareSpecsSafely } from "../../../../model/compat/services.ts";
+import { withOlderRoutePorts } from "../../../../model/http/route-ports.ts";
+import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
+import { getStartedAt } from "../../../../model/labels/stopped.ts";
+import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../../model/release/hold.ts";
+import { isSameSpec, producesSameTasks } from "../../../../model/service/canonical-spec.ts";
+import { bindAuthToRegistry, isSameRegistry } from "../../../../model/service/registry-auth.ts";
+import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { done, requireRow } from "../../../control/check.ts";
+import type { Context } from "../../../control/context.ts";
+import { getRestoredService } from "../../../control/service/revision.ts";
+import {
+  checkWithFeatures,
+  getNextSpecVersion,
+  getRollbackStatus,
+  rejectNameOrModeChange,
+  validateAndResolveSpec,
+} from "../../../control/service/service.ts";
+import { withSlotOrder } from "../../../control/service/slot-order.ts";
+import { recordComposeOrigin } from "../../../control/service/stack.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { withForceUpdate } from "../recorded-spec.ts";
+
+/** Rolls a service back to a spec from its stack's history. Like every rollback, it has no release command or canary. */
+export function restoreService(
+  draft: Draft,
+  command: Command & { kind: "restoreStackService" },
+  context: Context,
+): CommandResult {
+  const { id, by, registryAuth } = command;
+  const { now } = context;
+  const service = withSlotOrder(draft, getRequestedService(requireRow(draft, "service", id)));
+  rejectNameOrModeChange(service.spec, command.spec);
+  const spec = validateAndResolveSpec(draft, keepCurrentReplicas(command.spec, service), service);
+  const message = `rollback to stack revision ${command.to}`;
+  if (compareSpecsSafely(isSameSpec, service.spec, spec) && !isHeld(service)) {
+    if (isUpdatePaused(service)) draft.put("service", { ...service, ...getRollbackStatus(service, message, now) });
+    return done;
+  }
+  // Routes may move between services, which the order of the steps makes safe.
+  const warnings = checkWithFeatures(draft, spec, { service, context, isDeploy: true });
+  const needsAuth = registryAuth !== undefined && !isSameRegistry(service.spec, spec);
+  const restored = {
+    ...getRestoredService(service, findVersion(draft, service, spec), { now, by, message }),
+    ...getStartedAt(service.spec, spec, now),
+    ...(needsAuth && { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
+  };
+  draft.put("service", withOlderRoutePorts(draft, service, restored));
+  recordComposeOrigin(draft, id, command.composeFile);
+  return { warnings };
+}
+
+type Version = Pick<ConfiguredService, "spec" | "specVersion">;
+
+/** Reuses an earlier version with the same tasks, so that the replicas that still have this version keep running. */
+function findVersion(draft: Draft, service: ConfiguredService, spec: ServiceSpec): Version {
+  const { previousSpec, previousSpecVersion = service.specVersion, revisions = [] } = service;
+  const candidates: readonly Version[] = [
+    ...(isHeld(service) ? [] : [service]),
+    ...(previousSpec === undefined ? [] : [{ spec: previousSpec, specVersion: previousSpecVersion }]),
+    ...revisions.filter(({ wasHeld }) => wasHeld !== true).reverse(),
+  ];
+  const match = candidates.find((other) =>
+    compareSpecsSafely(producesSameTasks, withForceUpdate(other.spec, spec.TaskTemplate.ForceUpdate), spec),
+  );
+  return match === undefined
+    ? { spec, specVersion: getNextSpecVersion(draft, service) }
+    : { spec: withTaskFieldsFrom(match.spec, spec), specVersion: match.specVersion };
+}

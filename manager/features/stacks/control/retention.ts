@@ -1,0 +1,137 @@
+import { SkeinError } from "../../../../base/error.ts";
+import { asId } from "../../../../base/id.ts";
+import type { Command } from "../../../../model/cluster/command.ts";
+import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
+import { getIngressSecretNames } from "../../../../model/http/ingress.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { listRevisions } from "../../../../model/service/revision.ts";
+import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import { getPlanId, type StackPlan, type StackRevision } from "../../../../model/stack/stack.ts";
+import { isTerminal } from "../../../../model/task/task.ts";
+import { requireRow } from "../../../control/check.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { referenceKey } from "../../../store/index.ts";
+import { getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
+import { fileKinds, groupVersions, listFileUses, listMountedFiles } from "./files.ts";
+import { type Actor, attempt, executeAs } from "./request.ts";
+
+const revisionsMax = 10;
+
+/** Adds a revision, or replaces the revision with the same number. */
+export function putRevision(draft: Draft, stack: string, revision: StackRevision): void {
+  const row = requireRow(draft, "stack", stack);
+  const index = row.revisions.findIndex(({ number }) => number === revision.number);
+  draft.put("stack", {
+    ...row,
+    revisions: index < 0 ? [...row.revisions, revision] : row.revisions.with(index, revision),
+  });
+}
+
+/** Drops the oldest revisions, except for the last two successes: the newer success can still turn into a failure. */
+export function trimHistory(draft: Draft, stack: string): void {
+  const row = requireRow(draft, "stack", stack);
+  const kept = row.revisions.filter(({ state }) => state === "succeeded").slice(-2);
+  const surplus = Math.max(0, row.revisions.length - revisionsMax);
+  const dropped = row.revisions.filter((revision) => !kept.includes(revision)).slice(0, surplus);
+  for (const { number } of dropped) draft.drop("stackPlan", getPlanId(stack, number));
+  draft.put("stack", { ...row, revisions: row.revisions.filter((revision) => !dropped.includes(revision)) });
+  dropUnusedSpecs(draft, stack);
+}
+
+export function forgetStack(draft: Draft, stack: string): void {
+  for (const { plan } of listDeploys(draft, stack)) draft.drop("stackPlan", plan.id);
+  draft.drop("stack", stack);
+  dropUnusedSpecs(draft, stack);
+}
+
+function dropUnusedSpecs(draft: Draft, stack: string): void {
+  const entries = listDeploys(draft, stack).flatMap(({ plan }) => [
+    ...listRecordedServices(plan),
+    ...plan.reservations,
+  ]);
+  const usedIds = new Set(entries.map(({ specId }) => specId));
+  for (const { id } of [...draft.find("stackSpec", "stack", stack)]) if (!usedIds.has(id)) draft.drop("stackSpec", id);
+}
+
+interface UnusedObject {
+  readonly change: StackObjectChange;
+  readonly command: Command;
+}
+
+type PruneExceptions = StackPlan["pruneExcept"];
+
+/** Lists the outdated versions of the stack's files. With `except`, also lists the objects to prune. */
+export function listUnusedObjects(draft: Draft, stack: string, except: PruneExceptions): readonly UnusedObject[] {
+  const files = fileKinds.flatMap((kind) => {
+    const keptNames = except && (except[kind === "secret" ? "Secrets" : "Configs"] ?? []);
+    const own = [...draft.all(kind)].filter(({ spec }) => spec.Labels[stackLabel] === stack);
+    return [...groupVersions(own)].flatMap(([first, versions]) => {
+      const isPruned = keptNames?.includes(first) === false;
+      const rows = isPruned ? versions : versions.slice(0, -1);
+      return rows
+        .filter(({ spec }) => spec.Name === first || keptNames?.includes(spec.Name) !== true)
+        .map((row) => ({ kind, row, reason: isPruned ? "unused" : "superseded by newer versions" }));
+    });
+  });
+  const neededKeys = files.length === 0 ? new Set() : listNeededFiles(draft);
+  const unusedFiles = files
+    .filter(({ kind, row }) => !neededKeys.has(referenceKey(kind, row.spec.Name)))
+    .map(
+      ({ kind, row: { id, spec }, reason }): UnusedObject => ({
+        change: { Kind: kind, Name: spec.Name, Effect: "remove", Details: [reason] },
+        command: kind === "secret" ? { kind: "removeSecret", id: asId(id) } : { kind: "removeConfig", id: asId(id) },
+      }),
+    );
+  return except === undefined ? unusedFiles : [...unusedFiles, ...listUnusedNetworks(draft, stack, except.Networks)];
+}
+
+function listUnusedNetworks(draft: Draft, stack: string, keptNames: readonly string[] = []): readonly UnusedObject[] {
+  const isUsed = (id: string): boolean =>
+    draft.find("service", "network", id).some(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined);
+  return [...draft.networks()]
+    .filter(({ spec, removedAt }) => removedAt === undefined && spec.Labels[stackLabel] === stack)
+    .filter(({ id, spec }) => !keptNames.includes(spec.Name) && !isUsed(id))
+    .map(({ id, spec }) => ({
+      change: { Kind: "network", Name: spec.Name, Effect: "remove", Details: ["unused"] },
+      command: { kind: "removeNetwork", id },
+    }));
+}
+
+/** Returns the files that a task or a rollback may need. Other stacks count too, because they can use external files. */
+function listNeededFiles(draft: Draft): ReadonlySet<string> {
+  const services = [...draft.services()].filter(({ removedAt }) => removedAt === undefined);
+  const deploys = [...draft.all("stack")].flatMap(({ id }) => listDeploys(draft, id));
+  const specs = new Set([
+    ...services.flatMap((service) => listRevisions(service).map(({ spec }) => spec)),
+    ...services.flatMap(({ previousSpec }) => previousSpec ?? []),
+    ...deploys
+      .filter((deploy) => hasSucceeded(deploy) || deploy.revision.finishedAt === undefined)
+      .flatMap(({ plan }) => listRecordedServices(plan).map((entry) => getSpec(draft, entry))),
+  ]);
+  const tasks = services.flatMap(({ id }) => draft.tasksOfService(id)).filter((task) => !isTerminal(task));
+  const uses = [
+    ...[...specs].flatMap((spec) => tolerateInvalidSpec(() => listFileUses(spec), [])),
+    ...[...new Set(tasks.map(({ spec }) => spec))].flatMap((spec) =>
+      tolerateInvalidSpec(() => listMountedFiles(spec), []),
+    ),
+    ...getIngressSecretNames(draft.ingress()?.settings ?? {}).map((name) => ({ kind: "secret", name }) as const),
+  ];
+  return new Set(uses.map(({ kind, name }) => referenceKey(kind, name)));
+}
+
+/** A failed removal is only a warning, because the next deploy tries again. */
+export function removeObjects(
+  draft: Draft,
+  objects: readonly UnusedObject[],
+  actor: Actor,
+): { readonly removed: readonly StackObjectChange[]; readonly warnings: readonly string[] } {
+  const [removed, warnings]: [StackObjectChange[], string[]] = [[], []];
+  for (const { change, command } of objects) {
+    const { Kind, Name } = change;
+    const result = attempt(() => executeAs(draft, command, actor));
+    const fix = `Deploy with --prune again when the ${Kind} is no longer in use`;
+    if (result instanceof SkeinError) warnings.push(`failed to remove ${Kind} ${Name}: ${result.message}. ${fix}`);
+    else removed.push(change);
+  }
+  return { removed, warnings };
+}

@@ -1,0 +1,188 @@
+import { precondition, SkeinError } from "../../../../base/error.ts";
+import { compareSpecsSafely } from "../../../../model/compat/services.ts";
+import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
+import { getServiceSettings } from "../../../../model/labels/settings.ts";
+import { releaseLabels } from "../../../../model/release/release-command.ts";
+import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
+import { isJob } from "../../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { describeChanges } from "../../../../model/service/spec-change.ts";
+import type { PlannedService } from "../../../../model/stack/stack.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
+import {
+  type Deploy,
+  findRollbackTarget,
+  findStackService,
+  getSpec,
+  hasSucceeded,
+  listDeploys,
+  listRecordedServices,
+  listServices,
+  listWrittenNames,
+} from "../history.ts";
+import { isOnSpec, toRecordedSpec } from "../recorded-spec.ts";
+import type { Proposal } from "./check.ts";
+import { listFileUses } from "./files.ts";
+import type { Actor, RequestedService, RequestOptions } from "./request.ts";
+
+export interface RollbackRequest extends RequestOptions {
+  readonly to?: number;
+  readonly isAutomatic?: boolean;
+}
+
+/** Turns a rollback into a request for the target's specs, which is then checked like a deploy by the same user. */
+export function proposeRollback(draft: Draft, request: RollbackRequest, actor: Actor): Proposal {
+  const { id: stack } = request;
+  const target = requireTarget(draft, request);
+  const { plan, revision } = target;
+  const entries = listRecordedServices(plan);
+  const deploys = listDeploys(draft, stack);
+  const later = deploys.filter((other) => other.revision.number > revision.number);
+  const targetNames = new Set([...plan.services, ...plan.others].map(({ name }) => name));
+  const laterEntries = later.flatMap((other) => [...other.plan.services, ...other.plan.others]);
+  const ownedNames = new Set(laterEntries.flatMap(({ name, isOwned }) => (isOwned ? [name] : [])));
+  const added = listServices(draft, stack).flatMap(({ spec }) =>
+    targetNames.has(spec.Name) || isReservation(spec) ? [] : [spec.Name],
+  );
+  const warnings = [
+    ...listIrreversibleEffects(draft, later),
+    ...listManualChanges(draft, stack, entries).map((change) => `the rollback undoes a manual change: ${change}`),
+    ...added.filter((name) => !ownedNames.has(name)).map((name) => `service ${name} was added manually, and is kept`),
+    ...entries.flatMap((entry) => checkFiles(draft, getSpec(draft, entry), target)),
+  ];
+  // A deployer must not get the registry credentials that another user has sent.
+  const mayUseAuth =
+    actor.author.caller === undefined || (revision.by !== undefined && revision.by === actor.author.by);
+  const routed = entries
+    .map((entry) => getSpec(draft, entry))
+    .filter((spec) => getServiceSettings(spec).routes.length > 0);
+  const services = entries.map((entry): RequestedService => {
+    const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
+    const { spec, warning } = checkAccess(draft, service.spec, routed, request);
+    if (warning !== undefined) warnings.push(`service ${entry.name}: ${warning}`);
+    return { ...service, spec };
+  });
+  const dnsNames = deploys.at(-1)?.plan.dnsNames;
+  return {
+    ...request,
+    rollbackTo: revision.number,
+    services,
+    networks: plan.networks,
+    secrets: [],
+    configs: [],
+    pruned: added.filter((name) => ownedNames.has(name)),
+    ...(dnsNames && { dnsNames }),
+    warnings,
+  };
+}
+
+export function toRequestedService(draft: Draft, entry: PlannedService, auths: readonly string[]): RequestedService {
+  const registryAuth = entry.auth === undefined ? undefined : auths[entry.auth];
+  return { ...entry, spec: getSpec(draft, entry), ...(registryAuth !== undefined && { registryAuth }) };
+}
+
+function requireTarget(draft: Draft, { id, to }: RollbackRequest): Deploy {
+  const stack = draft.stack(id);
+  if (stack === undefined && listServices(draft, id).length === 0)
+    throw new SkeinError("NOT_FOUND", { kind: "stack", name: id });
+  if (stack === undefined)
+    throw precondition(
+      `stack ${id} has no history, which starts with the first change by skein stack deploy: use skein service rollback`,
+    );
+  const deploys = listDeploys(draft, id);
+  const target =
+    to === undefined ? findRollbackTarget(draft, stack) : deploys.find(({ revision }) => revision.number === to);
+  if (target !== undefined && hasSucceeded(target)) return target;
+  const numbers = deploys.filter(hasSucceeded).map(({ revision }) => revision.number);
+  const fix =
+    numbers.length === 0
+      ? "deploy a working version"
+      : `choose a successful revision with --to (${numbers.join(", ")})`;
+  if (target !== undefined) throw precondition(`revision ${to} of stack ${id} has not succeeded: ${fix}`);
+  throw precondition(
+    `stack ${id} has no ${to === undefined ? "earlier successful revision" : `revision ${to}`}: ${fix}`,
+  );
+}
+
+/** Throws if a user has removed a file, such as a leaked secret. Returns a warning for each file that was created again. */
+function checkFiles(draft: Draft, spec: ServiceSpec, { revision }: Deploy): readonly string[] {
+  return listFileUses(spec).flatMap((use) => {
+    const { kind, name, id } = use;
+    const row = findReferencedSecretOrConfig(draft, use);
+    if (row === undefined)
+      throw precondition(
+        `service ${spec.Name}: ${kind} ${name} of revision ${revision.number} was removed: create a ${kind} with this name, or choose another revision`,
+      );
+    const isReplaced = id === undefined ? row.meta.createdAt > revision.createdAt : row.id !== id;
+    return isReplaced ? [`${kind} ${name} was removed and created again, so the rollback uses its new content`] : [];
+  });
+}
+
+/** Like the automatic rollback of a service, that of a stack does not make a protected URL public. */
+function checkAccess(
+  draft: Draft,
+  spec: ServiceSpec,
+  routed: readonly ServiceSpec[],
+  { id, isAutomatic }: RollbackRequest,
+): { readonly spec: ServiceSpec; readonly warning?: string } {
+  const current = findStackService(draft, id, spec.Name)?.spec;
+  if (current === undefined || !routed.includes(spec) || isOnSpec(draft, current, spec)) return { spec };
+  const others = routed.filter((other) => other !== spec).map(({ Labels }) => Labels);
+  const { labels, keptLabels } = keepAccessRestrictions(spec.Labels, current.Labels, others);
+  if (keptLabels.length === 0) return { spec };
+  return isAutomatic === true
+    ? { spec: { ...spec, Labels: labels }, warning: describeKeptAccess(keptLabels) }
+    : {
+        spec,
+        warning: `the rollback reverts access restrictions (${keptLabels.join(", ")}): check them with skein route ls`,
+      };
+}
+
+function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readonly string[] {
+  const specs = later.flatMap((deploy) => {
+    const written = listWrittenNames(deploy);
+    return deploy.plan.services
+      .filter(({ name, effect }) => written.has(name) && (effect === "create" || effect === "restart"))
+      .map((entry) => getSpec(draft, entry));
+  });
+  const all = later.flatMap(({ plan }) => plan.services.map((entry) => getSpec(draft, entry)));
+  const hasData = ({ TaskTemplate }: ServiceSpec): boolean =>
+    (TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+  const describe = (effect: string, affected: readonly ServiceSpec[]): readonly string[] =>
+    affected.length === 0
+      ? []
+      : [`the rollback cannot undo ${effect} ${[...new Set(affected.map(({ Name }) => Name))].join(", ")}`];
+  return [
+    ...describe(
+      "migrations or other effects of the release command of",
+      specs.filter(({ Labels }) => releaseLabels.command in Labels),
+    ),
+    ...describe("migrations or other effects of the job", specs.filter(isJob)),
+    ...describe("changes to the data in the volumes of", all.filter(hasData)),
+  ];
+}
+
+/** Describes how these services differ from the last success and from every revision after it. */
+export function listManualChanges(draft: Draft, stack: string, entries: readonly PlannedService[]): readonly string[] {
+  const deploys = listDeploys(draft, stack);
+  const recent = deploys.slice(Math.max(0, deploys.findLastIndex(hasSucceeded)));
+  const recorded = Map.groupBy(
+    recent.flatMap(({ plan }) => listRecordedServices(plan)),
+    ({ name }) => name,
+  );
+  return entries.flatMap((entry) => {
+    const { name } = entry;
+    const [service, versions = []] = [findStackService(draft, stack, name), recorded.get(name)];
+    if (service === undefined) return versions.length === recent.length ? [`service ${name} was removed`] : [];
+    const current = toRecordedSpec(draft, service.spec);
+    const specs = [...versions, entry].map((version) => keepCurrentReplicas(getSpec(draft, version), service));
+    if (specs.some((spec) => compareSpecsSafely(isSameSpec, current, spec))) return [];
+    const [closest = []] = specs
+      .map((spec) => describeChanges(spec, current))
+      .sort((left, right) => left.length - right.length);
+    return [`service ${name} (${closest.join(", ")})`];
+  });
+}

@@ -1,0 +1,74 @@
+import { omit } from "../../../../base/collections.ts";
+import { precondition } from "../../../../base/error.ts";
+import type { ServiceId } from "../../../../base/id.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { needsImageStore } from "../../../../model/image/lookup.ts";
+import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
+import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
+import type { DeployStep } from "../../../../model/stack/order.ts";
+import { listUnusedReservations } from "../../../../model/stack/route-reservations.ts";
+import { requireRow } from "../../../control/check.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { evaluateHealth } from "../health.ts";
+import { findStackService, listServices } from "../history.ts";
+import { withForceUpdate } from "../recorded-spec.ts";
+import { type Actor, executeAs, type RequestedService, withSubject } from "./request.ts";
+
+export interface StepInput extends Actor {
+  readonly stack: string;
+  /** By name, including the reservations. */
+  readonly services: ReadonlyMap<string, RequestedService>;
+  readonly dnsNames: readonly string[] | undefined;
+  readonly rollbackTo: number | undefined;
+}
+
+/** Executes the commands of one step, and returns their warnings. The check of a request runs the same code. */
+export function applyStep(draft: Draft, step: DeployStep, input: StepInput): readonly string[] {
+  if (step.kind === "wait" || step.kind === "verify") return [];
+  const remove = (id: ServiceId): readonly string[] => executeAs(draft, { kind: "removeService", id }, input).warnings;
+  if (step.kind === "unreserve") {
+    const existing = listServices(draft, input.stack).map(({ id, spec }) => ({ id, Spec: spec }));
+    const specs = [...input.services.values()].flatMap(({ spec }) => (isReservation(spec) ? [] : [spec]));
+    return listUnusedReservations(existing, specs).flatMap(({ id }) => remove(id));
+  }
+  return withSubject(`service ${step.name}`, () => {
+    const [service, requested] = [findStackService(draft, input.stack, step.name), input.services.get(step.name)];
+    if (requested !== undefined) return writeService(draft, service, requested, input);
+    if (service === undefined) return [];
+    if (step.kind === "remove") return remove(service.id);
+    const EndpointSpec = omit(service.spec.EndpointSpec ?? {}, ["Ports"]);
+    const spec = { ...withStoppedLabel(service.spec, true), EndpointSpec };
+    return executeAs(draft, { ...toUpdate(service), spec }, input).warnings;
+  });
+}
+
+function writeService(
+  draft: Draft,
+  service: ConfiguredService | undefined,
+  { spec: requested, registryAuth, extensionLabels, isPushed }: RequestedService,
+  input: StepInput,
+): readonly string[] {
+  const { dnsNames, rollbackTo } = input;
+  const spec = withForceUpdate(requested, service?.spec.TaskTemplate.ForceUpdate ?? 0);
+  if (isPushed === true && !needsImageStore(draft, { spec: spec.TaskTemplate, serviceLabels: spec.Labels }))
+    throw precondition(`image ${spec.TaskTemplate.ContainerSpec.Image} was removed from the cluster: push it again`);
+  const fields = {
+    spec,
+    ...(registryAuth !== undefined && { registryAuth }),
+    ...(extensionLabels && { composeFile: { extensionLabels, ...(dnsNames && { names: dnsNames }) } }),
+  };
+  if (service === undefined) {
+    const { id = "", warnings } = executeAs(draft, { kind: "createService", ...fields, isStackRevision: true }, input);
+    // The release command of a restored version has already run.
+    if (rollbackTo !== undefined) draft.put("service", omit(requireRow(draft, "service", id), ["updateStatus"]));
+    return warnings;
+  }
+  if (rollbackTo !== undefined)
+    return executeAs(draft, { kind: "restoreStackService", id: service.id, ...fields, to: rollbackTo }, input).warnings;
+  const rerunsJob = isJob(service.spec) && evaluateHealth(draft, service).kind === "failed";
+  return executeAs(draft, { ...toUpdate(service), ...fields, rerunsJob, retriesHold: true }, input).warnings;
+}
+
+function toUpdate({ id, meta }: ConfiguredService) {
+  return { kind: "updateService", id, version: meta.version, registryAuthFrom: "spec", rollback: false } as const;
+}

@@ -1,0 +1,62 @@
+import type { Instant } from "../../../../base/clock.ts";
+import { notImplemented } from "../../../../base/error.ts";
+import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
+import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { getHostname } from "../../../../model/node/description.ts";
+import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
+import type { Context } from "../../../control/context.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { findLastSuccess, listDeploys, listRecordedServices, listServices } from "../history.ts";
+import { admit } from "./admit.ts";
+import { advance } from "./advance.ts";
+import type { Proposal } from "./check.ts";
+import { type DeployRequest, toActor } from "./request.ts";
+import { putRevision } from "./retention.ts";
+import { listManualChanges, proposeRollback } from "./rollback.ts";
+
+/** Accepts a deploy or rollback, and takes its first steps in the same Raft entry. */
+export function submitRevision(
+  draft: Draft,
+  command: Command & { kind: "deployStack" | "rollBackStack" },
+  context: Context,
+): CommandResult {
+  const { id, requestKey = "" } = command;
+  const earlier = listDeploys(draft, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
+  if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
+  // An older manager that becomes the leader would not continue the revision.
+  const [older] = listManagersWithout(draft.nodes(), "stackRevisions");
+  if (older !== undefined)
+    throw notImplemented(
+      `manager ${getHostname(older)} runs an older version of Skein that does not support stack revisions: upgrade it first`,
+    );
+  const actor = toActor(command, context);
+  const proposal =
+    command.kind === "deployStack" ? proposeDeploy(draft, command) : proposeRollback(draft, command, actor);
+  const { response, isPartial } = admit(draft, proposal, actor);
+  const hasMore = response.Revision === undefined ? isPartial === true : advance(draft, id, context);
+  return { warnings: response.Warnings, stack: response, hasMore };
+}
+
+function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
+  const { id, services, pruneExcept, isAtomic } = request;
+  const keptNames = new Set([...services.map(({ spec }) => spec.Name), ...(pruneExcept?.Services ?? [])]);
+  const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
+  const success = isAtomic === true ? findLastSuccess(draft, id) : undefined;
+  const warnings = listManualChanges(draft, id, success ? listRecordedServices(success.plan) : []).map(
+    (change) =>
+      `if this deploy fails, it returns to revision ${success?.revision.number}, which lacks a manual change: ${change}`,
+  );
+  const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
+  return { ...request, pruned, warnings: [...request.warnings, ...warnings] };
+}
+
+/** After a restore, the remaining steps may already have run, including their release commands. */
+export function cancelUnfinishedRevisions(draft: Draft, now: Instant): void {
+  const error = "the cluster was recovered from a state that may be outdated: deploy the stack again";
+  for (const stack of [...draft.all("stack")]) {
+    const revision = findUnfinishedRevision(stack);
+    if (revision !== undefined)
+      putRevision(draft, stack.id, { ...revision, state: "cancelled", finishedAt: now, error });
+  }
+}

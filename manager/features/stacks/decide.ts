@@ -1,0 +1,261 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import { getMaximum } from "../../../base/collections.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { listOperations } from "../../../model/operation/operation.ts";
+import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
+import { isCanaryPhase } from "../../../model/release/hold.ts";
+import { getMonitorMs } from "../../../model/service/monitor-period.ts";
+import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
+import type { StackFailure } from "../../../model/stack/api.ts";
+import type { DeployStep } from "../../../model/stack/order.ts";
+import { findUnfinishedRevision, type PlannedService, type Stack } from "../../../model/stack/stack.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import type { Failed, Health } from "./health.ts";
+import { type Deploy, findStackService, getDeploy, listWrittenNames } from "./history.ts";
+import { checkPendingService, checkWrittenService } from "./interference.ts";
+
+export type Decision =
+  | { readonly kind: "wait"; readonly wakeAt: Instant; readonly reason?: string }
+  /** Take the next step. */
+  | { readonly kind: "proceed" }
+  /** Store the state, and restart the timeout. */
+  | { readonly kind: "mark"; readonly state: "deploying" | "paused" }
+  | Ending
+  /** The stack was removed, so its history is deleted. */
+  | { readonly kind: "forget" };
+
+export interface Ending {
+  readonly kind: "end";
+  readonly state: "succeeded" | "failed" | "cancelled";
+  readonly error?: string;
+  readonly failure?: StackFailure;
+}
+
+export interface DecisionInput {
+  readonly view: View;
+  readonly now: Instant;
+  readonly getHealth: (service: ConfiguredService) => Health;
+}
+
+interface Target {
+  readonly entry: PlannedService;
+  readonly service: ConfiguredService;
+}
+
+type CheckedTarget = Target & { readonly health: Health };
+
+const defaultTimeoutMs = 600_000;
+/** How long the parts of an abandoned first revision are kept. */
+const stagingMs = 600_000;
+/** Longer than the planner watches a completed update for crashes. */
+const lateFailureMs = 600_000;
+const crashLoop = { minCount: 3, graceMs: 60_000, rejectionGraceMs: 15_000 };
+const idle: Decision = { kind: "wait", wakeAt: never };
+
+/** Decides what happens next to a stack. The controller and its command both call this function. */
+export function decide(stack: Stack, input: DecisionInput & { readonly view: IndexedView }): Decision {
+  const { view, now } = input;
+  const last = stack.revisions.at(-1);
+  if (last === undefined) {
+    const wakeAt = stack.meta.createdAt + stagingMs;
+    return now < wakeAt ? { kind: "wait", wakeAt } : { kind: "forget" };
+  }
+  const deploy = getDeploy(view, stack.id, last);
+  if (findUnfinishedRevision(stack) !== undefined) return decideStep(deploy, input);
+  if (!view.has("service", "stack", stack.id, ({ removedAt }) => removedAt !== undefined)) return { kind: "forget" };
+  return findLateFailure(deploy, input) ?? idle;
+}
+
+export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
+  const { stack, plan, revision } = deploy;
+  const { view } = input;
+  const writtenNames = listWrittenNames(deploy);
+  const written: Target[] = [];
+  let setback: Decision | undefined;
+  for (const entry of plan.services) {
+    const [service, isWritten] = [findStackService(view, stack, entry.name), writtenNames.has(entry.name)];
+    // A removal takes precedence over a failure, because an automatic rollback would recreate a stack that is being removed.
+    if (entry.before === undefined ? isWritten && service === undefined : service?.id !== entry.before.id)
+      return {
+        kind: "end",
+        state: "cancelled",
+        error: `service ${entry.name} was removed during the ${revision.kind}`,
+      };
+    if (service === undefined) continue;
+    if (isWritten) written.push({ entry, service });
+    const failure = (isWritten ? checkWrittenService : checkPendingService)(view, entry, service);
+    if (failure !== undefined) setback ??= failAfterServiceRollback(deploy, service, failure, input.now);
+  }
+  if (setback !== undefined) return setback;
+  const step = plan.steps[revision.step];
+  if (step === undefined) return { kind: "end", state: "succeeded" };
+  if (step.kind !== "wait" && step.kind !== "verify") return awaitSafePoint(deploy, input, written);
+  const checked = written.map((target) => ({ ...target, health: getTargetHealth(deploy, target, input) }));
+  return decideWait(deploy, step, checked, input.now);
+}
+
+/** The revision ends once the service's own rollback has ended, so that the result shows what keeps running. */
+function failAfterServiceRollback(deploy: Deploy, service: ConfiguredService, failure: Failed, now: Instant): Decision {
+  const { Name } = service.spec;
+  const wakeAt = getDeadline(deploy, []);
+  const isRollingBack = service.updateStatus?.state === "rollback_started" && failure.cause !== "modified";
+  return isRollingBack && deploy.revision.isAtomic !== true && now < wakeAt
+    ? { kind: "wait", wakeAt, reason: `the rollback of ${Name}` }
+    : toFailure(Name, failure);
+}
+
+function toFailure(name: string, { cause, message, taskId }: Omit<Failed, "kind">): Ending {
+  const failure = { Service: name, Cause: cause, ...(taskId !== undefined && { TaskID: taskId }) };
+  return { kind: "end", state: "failed", error: `service ${name} did not converge: ${message}`, failure };
+}
+
+/**
+ * A release command from before this revision may use any service of the stack, so no service changes until that command
+ * ends or times out. An operation on one replica is left to the planner, which delays only that replica.
+ */
+function awaitSafePoint(deploy: Deploy, { view, now }: DecisionInput, written: readonly Target[]): Decision {
+  const { stack, plan, revision } = deploy;
+  const updated = new Set(written.flatMap(({ entry }) => (entry.effect === "keep" ? [] : [entry.name])));
+  const removals = plan.steps.slice(revision.step).flatMap((step) => (step.kind === "remove" ? [step] : []));
+  for (const { name } of [...plan.services, ...plan.others, ...removals]) {
+    const service = updated.has(name) ? undefined : findStackService(view, stack, name);
+    if (service === undefined) continue;
+    const operations = listOperations(view, service).filter(({ slot }) => slot === undefined);
+    const blocker = getBlocker(findConflict(view, operations, { kind: "deploy" }));
+    if (blocker === undefined) continue;
+    const wakeAt = plan.timeoutMs === undefined ? never : getDeadline(deploy, []);
+    if (now < wakeAt) return { kind: "wait", wakeAt, reason: `${blocker.name} of ${name}` };
+    return toFailure(name, { cause: "timeout", message: `timed out while ${blocker.name} was still running` });
+  }
+  return { kind: "proceed" };
+}
+
+/** Returns the health of a written service, as it counts for this revision. */
+export function getTargetHealth({ revision }: Deploy, { entry, service }: Target, input: DecisionInput): Health {
+  const health = input.getHealth(service);
+  if (isJob(service.spec)) {
+    // An old migration often fails on a newer schema, which must not keep the other services on the bad version.
+    return revision.kind === "rollback" && hasJobFailed(health) ? { kind: "running", stableAt: 0 } : health;
+  }
+  if (health.kind !== "running" || entry.effect === "keep") return health;
+  if (entry.effect !== "change")
+    return health.isUnconfirmed === true ? { kind: "starting", message: "the node of a new task is down" } : health;
+  // A change that replaces no task can still fail, such as another port for a route.
+  const monitoredUntil = health.stableAt === 0 ? 0 : revision.stepAt + getMonitorMs(service.spec.UpdateConfig);
+  return { ...health, stableAt: Math.max(health.stableAt, monitoredUntil) };
+}
+
+export function hasJobFailed(health: Health): boolean {
+  return health.kind === "failed" || (health.kind === "starting" && health.crash !== undefined);
+}
+
+type WaitStep = DeployStep & { kind: "wait" | "verify" };
+
+function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTarget[], now: Instant): Decision {
+  const { revision, plan } = deploy;
+  const awaited = listAwaited(deploy, step, written, now);
+  for (const { entry, health } of awaited) if (health.kind === "failed") return toFailure(entry.name, health);
+  const [first] = awaited;
+  if (first === undefined) {
+    const held = step.kind === "verify" ? written.filter(({ health }) => health.kind === "held") : [];
+    if (held.length === 0) return { kind: "proceed" };
+    if (revision.state !== "paused") return { kind: "mark", state: "paused" };
+    return { kind: "wait", wakeAt: never, reason: `the promotion of ${formatNames(held)}` };
+  }
+  if (revision.state === "paused") return { kind: "mark", state: "deploying" };
+  // An explicit timeout means that the user is prepared to wait for exactly that long.
+  const isDefault = plan.timeoutMs === undefined;
+  const crashing = isDefault ? findCrashLoop(awaited, written, revision.stepAt) : undefined;
+  if (crashing !== undefined) return crashing;
+  const isExtended = isDefault && awaited.some(hasOwnTimeout);
+  const deadline = isExtended ? revision.stepAt + defaultTimeoutMs / 2 : getDeadline(deploy, awaited);
+  if (now >= deadline) return isExtended ? { kind: "mark", state: "deploying" } : toTimeout(deploy, first);
+  const stableAt = getMaximum(awaited.map(({ health }) => (health.kind === "running" ? health.stableAt : never)));
+  return { kind: "wait", wakeAt: Math.min(deadline, stableAt), reason: formatNames(awaited) };
+}
+
+function listAwaited(
+  { revision }: Deploy,
+  step: WaitStep,
+  written: readonly CheckedTarget[],
+  now: Instant,
+): readonly CheckedTarget[] {
+  const isUp = ({ kind }: Health): boolean => kind === "running" || kind === "held";
+  if (step.kind === "verify") {
+    const monitored = written.filter(({ health }) => health.kind === "running" && health.stableAt > now);
+    return [...written.filter(({ health }) => !isUp(health)), ...monitored];
+  }
+  const [running, released] = [new Set(step.running), new Set(step.released)];
+  return written.filter(({ entry, service: { updateStatus }, health }) => {
+    if (isUp(health)) return false;
+    // The bad version may be the reason why an unchanged dependency is down.
+    if (running.has(entry.name)) return revision.kind !== "rollback" || entry.effect !== "keep";
+    return released.has(entry.name) && updateStatus?.hold !== undefined && !isCanaryPhase(updateStatus.hold);
+  });
+}
+
+function hasOwnTimeout({ service }: Target): boolean {
+  const phase = service.updateStatus?.hold?.phase;
+  return phase === "release_running" || phase === "canary_observing";
+}
+
+/** The default timeout restarts whenever a rolling update replaces a task, so that a slow update is not a failure. */
+function getDeadline({ plan: { timeoutMs }, revision }: Deploy, awaited: readonly CheckedTarget[]): Instant {
+  if (timeoutMs !== undefined) return timeoutMs === 0 ? never : revision.stepAt + timeoutMs;
+  const progress = awaited.map(({ health }) => (health.kind === "starting" ? (health.progressAt ?? 0) : 0));
+  return getMaximum([revision.stepAt, ...progress]) + defaultTimeoutMs;
+}
+
+function toTimeout({ plan: { timeoutMs = defaultTimeoutMs } }: Deploy, { entry, health }: CheckedTarget): Ending {
+  const state = "message" in health ? health.message : "its monitor period has not ended";
+  return toFailure(entry.name, { cause: "timeout", message: `timed out after ${timeoutMs / 1_000}s: ${state}` });
+}
+
+/**
+ * Many applications exit until their database accepts connections. Crashes therefore count only once no other service is
+ * still starting, and the database then gets a grace period. A rejected task does not depend on other services.
+ */
+function findCrashLoop(
+  awaited: readonly CheckedTarget[],
+  written: readonly CheckedTarget[],
+  since: Instant,
+): Ending | undefined {
+  const getLoop = ({ health }: CheckedTarget) =>
+    health.kind === "starting" && (health.crash?.count ?? 0) >= crashLoop.minCount ? health.crash : undefined;
+  const getStartTime = (peer: CheckedTarget): Instant => {
+    if (peer.health.kind === "running") return peer.health.stableAt - getMonitorMs(peer.service.spec.UpdateConfig);
+    return peer.health.kind === "starting" && getLoop(peer) === undefined ? never : 0;
+  };
+  if (!awaited.some(getLoop)) return undefined;
+  const peersStartedAt = getMaximum([since, ...written.map(getStartTime)]);
+  for (const target of awaited) {
+    const crash = getLoop(target);
+    if (crash === undefined) continue;
+    const { isRejection, error, taskId, at } = crash;
+    if (at < (isRejection ? since + crashLoop.rejectionGraceMs : peersStartedAt + crashLoop.graceMs)) continue;
+    const message = `its tasks keep ${isRejection ? "being rejected" : "exiting"}: ${error}`;
+    return toFailure(target.entry.name, { cause: "crash-loop", message, taskId });
+  }
+  return undefined;
+}
+
+/** A version that crashes soon after its deploy must not remain the last successful revision. */
+function findLateFailure({ stack, revision, plan }: Deploy, { view, now }: DecisionInput): Ending | undefined {
+  const { kind, state, finishedAt = 0 } = revision;
+  if (kind !== "deploy" || state !== "succeeded" || now > finishedAt + lateFailureMs) return undefined;
+  let ending: Ending | undefined;
+  for (const entry of plan.services) {
+    const service = findStackService(view, stack, entry.name);
+    if (service === undefined) return undefined;
+    const { state: updateState, startedAt = 0 } = service.updateStatus ?? {};
+    const isOwnUpdate = updateState === "paused" ? startedAt <= finishedAt : service.automaticRollback !== undefined;
+    const failure = isOwnUpdate ? checkWrittenService(view, entry, service) : undefined;
+    if (failure?.cause === "update") ending ??= toFailure(entry.name, failure);
+  }
+  return ending;
+}
+
+function formatNames(targets: readonly Target[]): string {
+  const names = targets.slice(0, 3).map(({ entry }) => entry.name);
+  return names.join(", ") + (targets.length > names.length ? ` and ${targets.length - names.length} more` : "");
+}

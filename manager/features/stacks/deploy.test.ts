@@ -1,0 +1,272 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import { limits } from "../../../base/limit.ts";
+import { createDraft } from "../../store/draft.ts";
+import { managerFeature } from "./manager.ts";
+import { deployer, enableStackRevisions, StackClient } from "./test/client.ts";
+import { StackCluster } from "./test/cluster.ts";
+
+let cluster: StackCluster;
+beforeEach(() => {
+  cluster = new StackCluster();
+});
+
+const chain = (tag: string | number) => ({ web: `image=web:${tag} after=api`, api: `image=api:${tag}` });
+const migrating = (tag: string | number) => ({
+  worker: `image=app:${tag}`,
+  web: `image=app:${tag} skein.release.command=migrate`,
+});
+const route = "skein.http.host=a.test skein.http.port=80";
+
+describe("order", () => {
+  test("deploys a service after its dependency, across leader changes", async () => {
+    await cluster.admin.deploy(chain(1));
+    expect(await cluster.admin.inspect(1)).toMatchObject({
+      WaitingFor: "shop_api",
+      Services: [
+        { Name: "shop_api", State: "updating" },
+        { Name: "shop_web", State: "pending" },
+      ],
+    });
+    cluster.changeLeader();
+    expect(await cluster.finish(), "one monitor period").toBe(5);
+    expect([cluster.states, cluster.runningImages]).toEqual([["succeeded"], ["api:1", "web:1"]]);
+  });
+
+  test("leaves the services with the same image unchanged when a release command fails", async () => {
+    await cluster.deploy(migrating(1));
+    await cluster.deploy(migrating("bad"));
+    expect(await cluster.admin.inspect(2)).toMatchObject({
+      Failure: { Service: "shop_web", Cause: "release", TaskID: expect.any(String) },
+      Services: [
+        { State: "failed", Runs: [1] },
+        { State: "pending", Runs: [1] },
+      ],
+    });
+  });
+
+  test("updates a dependency before a release command with the same image", async () => {
+    await cluster.deploy(migrating(1));
+    await cluster.deploy({ ...migrating(2), web: `${migrating(2).web} after=worker` });
+    expect(await cluster.admin.inspect(2)).toMatchObject({
+      State: "succeeded",
+      Services: [{ Name: "shop_worker" }, {}],
+    });
+  });
+
+  test("runs a job again only if it has changed or failed", async () => {
+    for (const tag of ["bad", "bad", 1, 1])
+      await cluster.deploy({ job: `job=1:1 restart=none image=job:${tag}`, web: "after=job" });
+    expect([cluster.commands, cluster.states]).toEqual([
+      ["job:bad", "job:bad", "job:1"],
+      ["failed", "failed", "succeeded"],
+    ]);
+  });
+
+  test("stays paused without a timeout until a canary is promoted", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag} replicas=2 skein.canary=1` });
+    await cluster.wait(700);
+    expect(cluster.states).toEqual(["succeeded", "paused"]);
+    cluster.world.mustRun({ kind: "promoteService", id: cluster.getService("web").id, force: false });
+    await cluster.wait(30);
+    expect(cluster.states).toEqual(["succeeded", "succeeded"]);
+  });
+
+  test.each([
+    ["missing", "crash-loop", 40],
+    ["bad", "crash-loop", 100],
+    ["hang", "timeout", 600],
+  ])("fails a first deploy of the image %s with the cause %s", async (tag, Cause, seconds) => {
+    await cluster.admin.deploy({ web: `image=web:${tag}` });
+    expect(await cluster.finish()).toBeLessThanOrEqual(seconds);
+    expect(await cluster.admin.inspect(1)).toMatchObject({ State: "failed", Failure: { Cause } });
+  });
+
+  test("does not time out while a slow update makes progress", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag} replicas=3 delay=400000` });
+    expect(cluster.states).toEqual(["succeeded", "succeeded"]);
+  });
+});
+
+describe("check", () => {
+  test.each([
+    [route, /service shop_web: .*in use outside stack shop/],
+    ["port=81:80", /service shop_web: port '81' is already in use by service '\(of another stack\)/],
+    ["bind", /service shop_web: ci .* lacks permission/],
+    ["secret=blog_key", /secret not found: blog_key/],
+    ["secret=blog_none", /secret not found: blog_none/],
+    ["global", /mode change/],
+    ["after=web", /dependency cycle/],
+    ["after=nothing", /DependsOn/],
+    ["label=com.docker.stack.namespace=blog", /must be "shop"/],
+    [`${route} skein.http.host=b.test skein.http.forward-auth=shop_sso/check`, /forward-auth: .*shop_sso/],
+  ])("rejects %s in the last service without any change, also in a dry run", async (options, error) => {
+    const [blog, ci] = [new StackClient(cluster.world, undefined, "blog"), new StackClient(cluster.world, deployer)];
+    await blog.deploy({ web: `${route} port=81:80` }, { Secrets: [blog.toFile("blog_key", "1")] });
+    await cluster.deploy(chain(1));
+    const { index } = cluster.world.state;
+    for (const DryRun of [true, false]) {
+      const request = { DryRun, Secrets: [ci.toFile("shop_key", "1")] };
+      await expect(ci.deploy({ ...chain(2), web: `after=api ${options}` }, request)).rejects.toThrow(error);
+    }
+    expect(cluster.world.state.index).toBe(index);
+  });
+
+  test("returns the warnings of later steps for a dry run and for a deploy", async () => {
+    const file = { api: route, web: `after=api ${route}` };
+    const { index } = cluster.world.state;
+    const { Warnings } = await cluster.admin.deploy(file, { DryRun: true });
+    expect(cluster.world.state.index).toBe(index);
+    expect(Warnings.join()).toContain("is also routed to");
+    expect((await cluster.admin.deploy(file)).Warnings).toEqual(Warnings);
+  });
+
+  test("hides a stack from the users of other stacks", async () => {
+    await cluster.deploy(chain(1));
+    const other = new StackClient(cluster.world, { ...deployer, stacks: ["blog"] });
+    expect(await other.listRevisions()).toEqual([]);
+    await expect(other.inspect(1)).rejects.toMatchObject({ http: 404 });
+    for (const verb of ["deploy", "rollback", "parts"])
+      await expect(other.send(verb)).rejects.toMatchObject({ http: 403 });
+  });
+
+  test("responds with status 501 while a manager runs an older version", async () => {
+    enableStackRevisions(cluster.world, false);
+    await expect(cluster.admin.deploy(chain(1))).rejects.toMatchObject({ http: 501 });
+  });
+
+  test("never changes another stack's secret", async () => {
+    const staging = new StackClient(cluster.world, undefined, "staging");
+    const deploy = (client: StackClient, content: string) =>
+      client.deploy({ db: "secret=key" }, { Secrets: [client.toFile("key", content)], Prune: true });
+    await deploy(cluster.admin, "1");
+    const [original] = cluster.world.state.secrets();
+    for (const content of ["1", "2"])
+      expect((await deploy(staging, content)).Warnings.join()).toContain("belongs to stack shop");
+    await cluster.wait(20);
+    expect(cluster.secretNames).toEqual(["key", "staging_key"]);
+    expect([...cluster.world.state.secrets()][0]).toBe(original);
+    expect(await deploy(cluster.admin, "1")).toMatchObject({ Unchanged: true });
+  });
+});
+
+describe("concurrency", () => {
+  test("lets a fix supersede a stuck deploy at once", async () => {
+    await cluster.admin.deploy(chain("hang"));
+    await cluster.wait(3);
+    expect(await cluster.deploy(chain(2))).toMatchObject({ Revision: 2, Supersedes: 1 });
+    expect([cluster.states, cluster.runningImages]).toEqual([
+      ["superseded", "succeeded"],
+      ["api:2", "web:2"],
+    ]);
+  });
+
+  test("changes no service during the release command of a superseded deploy, and does not repeat it", async () => {
+    await cluster.deploy({ db: "", ...migrating(1) });
+    await cluster.admin.deploy({ db: "", ...migrating(2) });
+    await cluster.wait(2);
+    await cluster.admin.deploy({ db: "image=db:2", ...migrating(2) });
+    await cluster.wait(5);
+    expect(cluster.runningImages).toContain("db:1");
+    expect((await cluster.admin.inspect(3)).WaitingFor).toBe("the release command of shop_web");
+    await cluster.finish();
+    expect([cluster.commands, cluster.runningImages]).toEqual([
+      ["app:1", "app:2"],
+      ["app:2", "app:2", "db:2"],
+    ]);
+  });
+
+  test("gives identical deploys one revision, and does not apply a retried request again", async () => {
+    const retrying = new StackClient(cluster.world);
+    retrying.headers = { "idempotency-key": "0123456789abcdef" };
+    await cluster.admin.deploy(chain(1));
+    expect(await retrying.deploy(chain(1))).toMatchObject({ Revision: 1 });
+    await cluster.deploy(chain(2));
+    expect(await retrying.deploy(chain(1))).toMatchObject({ Revision: 1 });
+    expect(cluster.states).toEqual(["superseded", "succeeded"]);
+  });
+
+  test.each([
+    ["api", "image=api:9", "failed"],
+    ["web", "image=web:9", "failed"],
+    ["api", "replicas=2", "succeeded"],
+    ["web", "force", "succeeded"],
+  ])("after a manual update of %s with %s, the deploy has %s", async (key, option, state) => {
+    await cluster.deploy(chain(1));
+    await cluster.admin.deploy(chain(2));
+    cluster.updateService(key, option);
+    await cluster.finish();
+    expect(cluster.states[1]).toBe(state);
+  });
+
+  test("does not recreate a stack that is removed during an atomic deploy, and deletes its history", async () => {
+    await cluster.deploy(chain(1));
+    await cluster.admin.deploy(chain(2), { Atomic: true });
+    for (const key of ["web", "api"]) {
+      cluster.world.mustRun({ kind: "removeService", id: cluster.getService(key).id });
+      await cluster.wait(2);
+    }
+    const { state } = cluster.world;
+    expect([...state.services(), ...state.all("stack"), ...state.all("stackPlan"), ...state.stackSpecs()]).toEqual([]);
+  });
+
+  test("fails at a step that another stack has made invalid in the meantime", async () => {
+    await cluster.admin.deploy({ api: "", web: "after=api port=81:80" });
+    await new StackClient(cluster.world, undefined, "blog").deploy({ web: "port=81:80" });
+    await cluster.finish();
+    const details = await new StackClient(cluster.world, deployer).inspect(1);
+    expect(details).toMatchObject({ Failure: { Cause: "rejected" }, Error: expect.not.stringContaining("blog") });
+  });
+
+  test("takes no step for a user whose grant no longer exists", async () => {
+    await new StackClient(cluster.world, { ...deployer, grantId: cluster.world.mint() }).deploy(chain(1));
+    expect([...cluster.world.state.services()]).toEqual([]);
+  });
+
+  test("cancels an unfinished revision when the cluster state is restored", async () => {
+    await cluster.admin.deploy(chain(1));
+    const draft = createDraft(cluster.world.state);
+    managerFeature.onClusterRestore?.(draft, cluster.world.now);
+    expect(draft.stack("shop")?.revisions).toMatchObject([{ state: "cancelled" }]);
+  });
+});
+
+describe("unchanged deploy", () => {
+  test("writes nothing, even after a restart", async () => {
+    await cluster.deploy(migrating(1));
+    cluster.updateService("worker", "force");
+    await cluster.wait(10);
+    const { index } = cluster.world.state;
+    expect(await cluster.deploy(migrating(1))).toMatchObject({ Unchanged: true });
+    expect(cluster.world.state.index).toBe(index);
+  });
+
+  test("keeps the platforms of the digest, and stores new registry credentials", async () => {
+    const [{ Spec }] = cluster.admin.toServices({ web: `image=web:1@sha256:${"a".repeat(64)}` });
+    const TaskTemplate = { ...Spec.TaskTemplate, Placement: { Platforms: [{ OS: "linux" }] } };
+    await cluster.deploy({}, { Services: [{ Spec: { ...Spec, TaskTemplate } }] });
+    expect(await cluster.deploy({}, { Services: [{ Spec, RegistryAuth: "new" }] })).toMatchObject({ Unchanged: true });
+    expect(cluster.getService("web").registryAuth).toBe("new");
+  });
+
+  test("fails again if the version keeps crashing", async () => {
+    for (const tag of [1, "bad", "bad"]) await cluster.deploy({ web: `image=web:${tag}` });
+    expect(cluster.states).toEqual(["succeeded", "failed", "failed"]);
+  });
+});
+
+test("deploys a stack that exceeds a request and a Raft entry", async () => {
+  const { admin, world } = cluster;
+  const keys = Array.from({ length: 10 }, (_, index) => `s${index}`);
+  const env = Array.from({ length: 9 }, (_, index) => `V${index}=${"x".repeat(100_000)}`);
+  const Configs = keys.map((key) => admin.toFile(`shop_${key}`, "x".repeat(700_000)));
+  const { ID } = await admin.send<{ ID: string }>("parts", { Configs });
+  const { Changes } = await cluster.deploy(Object.fromEntries(keys.map((key) => [key, `env=${env}`])), { Parts: [ID] });
+  expect(Changes.filter(({ Effect }) => Effect === "create")).toHaveLength(21);
+  expect([cluster.states, cluster.runningTasks.length, [...world.state.configs()].length]).toEqual([
+    ["succeeded"],
+    10,
+    10,
+  ]);
+  expect(world.largestEntry).toBeLessThan(limits.proposalBytesMax);
+  await expect(admin.deploy({}, { Parts: [ID] })).rejects.toThrow("send the parts again");
+}, 60_000);

@@ -1,0 +1,19 @@
+import type { ClusterRoute } from "../../api/call.ts";
+import type { Feature } from "../feature.ts";
+
+/** Applies stack deploys in order, and keeps their history. */
+export const stacks: Feature = {
+  loadManager: () => import("./manager.ts"),
+  createRoutes: () => [createRoute("revisions", "listRevisions"), createRoute("revisions/:number", "inspectRevision")],
+};
+
+/** Loads the handler on first use, because a worker never runs it. */
+function createRoute(path: string, handler: "listRevisions" | "inspectRevision"): ClusterRoute {
+  return {
+    method: "GET",
+    path: `/skein/v1/stacks/:id/${path}`,
+    role: "view",
+    handle: (manager, call) =>
+      import("./api/history-routes.ts").then(({ historyHandlers }) => historyHandlers[handler](manager, call)),
+  };
+}

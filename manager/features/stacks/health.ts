@@ -1,0 +1,164 @@
+import type { Instant } from "../../../base/clock.ts";
+import { getMaximum } from "../../../base/collections.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getClosedPorts } from "../../../model/http/route-ports.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
+import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
+import { describeTaskFailure } from "../../../model/service/update-failure.ts";
+import type { StackFailure } from "../../../model/stack/api.ts";
+import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import {
+  compareByAge,
+  exitedOnItsOwn,
+  hasFailed,
+  isLive,
+  isRunning,
+  mayBeRunning,
+  type Task,
+} from "../../../model/task/task.ts";
+import { isOutdated } from "../../plan/reconcile/outdated.ts";
+
+/** How far a service is from its current spec. It depends only on the service and its tasks, and not on the time. */
+export type Health =
+  /** `isUnconfirmed`: a task counts as running, although its node is down. */
+  | { readonly kind: "running"; readonly stableAt: Instant; readonly isUnconfirmed?: boolean }
+  | { readonly kind: "held" }
+  | Starting
+  | Failed;
+
+interface Starting {
+  readonly kind: "starting";
+  readonly message: string;
+  /** When a rolling update last replaced a task. */
+  readonly progressAt?: Instant;
+  readonly crash?: Crash;
+}
+
+interface Crash {
+  readonly count: number;
+  readonly at: Instant;
+  readonly error: string;
+  readonly isRejection: boolean;
+  readonly taskId: string | undefined;
+}
+
+export interface Failed {
+  readonly kind: "failed";
+  readonly cause: StackFailure["Cause"];
+  readonly message: string;
+  readonly taskId?: string | undefined;
+}
+
+/** A global service without tasks is complete if no node qualifies, but a busy planner may not have reached it yet. */
+const planningGraceMs = 1_000;
+
+export function evaluateHealth(view: View, service: ConfiguredService): Health {
+  const all = [...view.tasksOfService(service.id)];
+  if (isStopped(service.spec)) {
+    const isStopping = all.some((task) => task.run === undefined && mayBeRunning(task));
+    return isStopping ? { kind: "starting", message: "its tasks are stopping" } : { kind: "running", stableAt: 0 };
+  }
+  // A deploy does not wait for the next run of a scheduled job.
+  if (service.runs !== undefined) return { kind: "running", stableAt: 0 };
+  const status = service.updateStatus;
+  if (status?.hold?.phase === "canary_ready") return { kind: "held" };
+  const failure = findUpdateFailure(service);
+  if (failure !== undefined) return failure;
+  if (status?.hold !== undefined) return { kind: "starting", message: status.message };
+  const tasks = all.filter((task) => isCurrentReplica(view, service, task)).sort(compareByAge);
+  const health = evaluateSlots(service, [...Map.groupBy(tasks, ({ slot, nodeId }) => slot || nodeId).values()]);
+  if (status?.state !== "updating" && status?.state !== "rollback_started") return health;
+  const replacements = tasks.filter(({ byUpdate, restart }) => byUpdate === true && restart === undefined);
+  const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
+  return { kind: "starting", message: status.message, ...(health.kind === "starting" && health), progressAt };
+}
+
+/** Returns the reason why an update or rollback of the service is paused. */
+export function findUpdateFailure({ updateStatus: status, spec }: ConfiguredService): Failed | undefined {
+  if (status === undefined || !getReportedUpdateState(status).endsWith("paused") || isStopped(spec)) return undefined;
+  const { hold, state, message, failure } = status;
+  if (hold?.phase === "canary_ready") return undefined;
+  const isRelease = hold !== undefined && !isCanaryPhase(hold);
+  return {
+    kind: "failed",
+    cause: isRelease ? "release" : "update",
+    message: `${state === "paused" ? "update" : "rollback"} paused: ${message}`,
+    taskId: hold?.phase === "release_failed" ? hold.releaseTaskId : failure?.taskId,
+  };
+}
+
+function isCurrentReplica(view: View, service: ConfiguredService, task: Task): boolean {
+  if (!isReplica(task) || task.desiredState === "remove") return false;
+  if (isJob(service.spec)) return task.jobIteration === service.jobIteration;
+  return (isLive(task) || task.meta.createdAt >= (service.startedAt ?? 0)) && !isOutdated(task, service, view);
+}
+
+function evaluateSlots(service: ConfiguredService, tasksBySlot: readonly (readonly Task[])[]): Health {
+  const slots = tasksBySlot.flatMap((tasks) => evaluateSlot(service, tasks) ?? []);
+  const mode = getMode(service.spec.Mode);
+  const desired = "replicas" in mode ? mode.replicas : "completions" in mode ? mode.completions : slots.length;
+  const running = slots.filter((slot) => slot.kind === "running");
+  if (running.length >= desired) {
+    const plannedAt = slots.length === 0 && mode.kind !== "replicated" ? service.meta.updatedAt + planningGraceMs : 0;
+    const stableAt = getMaximum([plannedAt, ...running.map((slot) => slot.stableAt)]);
+    return { kind: "running", stableAt, isUnconfirmed: running.some(({ isUnconfirmed }) => isUnconfirmed) };
+  }
+  const failed = slots.find((slot) => slot.kind === "failed");
+  if (failed !== undefined) return failed;
+  const [worst] = slots
+    .filter((slot) => slot.kind === "starting")
+    .sort((left, right) => (right.crash?.count ?? 0) - (left.crash?.count ?? 0));
+  const counts = `${running.length}/${desired} ${isJob(service.spec) ? "complete" : "running"}`;
+  return { kind: "starting", ...worst, message: worst?.message ? `${counts}: ${worst.message}` : counts };
+}
+
+/** `tasks` are sorted oldest first. Returns undefined if the slot is no longer in use. */
+function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Health | undefined {
+  const { spec } = service;
+  if (isJob(spec) && tasks.some(({ status }) => status.state === "complete")) return { kind: "running", stableAt: 0 };
+  const live = tasks.findLast(isLive);
+  if (live === undefined) return evaluateEndedSlot(service, tasks.at(-1));
+  const ready = tasks.filter((task) => isRunning(task) && getClosedPorts(service, task) === undefined);
+  const confirmed = ready.find(({ away }) => away === undefined);
+  if (confirmed !== undefined) return { kind: "running", stableAt: getStableAt(confirmed, tasks, spec.UpdateConfig) };
+  if (ready.length > 0) return { kind: "running", stableAt: 0, isUnconfirmed: true };
+  const closed = getClosedPorts(service, live);
+  if (closed?.isOverdue === true) return toTaskFailure(live, describeClosedPorts(closed));
+  const crash = findCrash(live, tasks);
+  const message = live.status.error ?? (closed && describeClosedPorts(closed)) ?? crash?.error ?? "";
+  return { kind: "starting", message, ...(crash && { crash }) };
+}
+
+/** The planner creates a replacement in the entry that records an exit, so such a task is not going to be restarted. */
+function evaluateEndedSlot({ spec }: ConfiguredService, last: Task | undefined): Health | undefined {
+  const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
+  if (last === undefined || !exitedOnItsOwn(last) || (Condition === "any" && MaxAttempts === 0)) return undefined;
+  return hasFailed(last) ? toTaskFailure(last, describeTaskFailure(last).cause) : { kind: "running", stableAt: 0 };
+}
+
+function toTaskFailure({ id, serviceName, slot, nodeId }: Task, error: string): Failed {
+  return {
+    kind: "failed",
+    cause: "task",
+    message: `task ${serviceName}.${slot || nodeId} failed: ${error}`,
+    taskId: id,
+  };
+}
+
+/** The restart counter works without a task history, but does not count exits with code 0. */
+function findCrash({ restart, meta }: Task, tasks: readonly Task[]): Crash | undefined {
+  const exits = tasks.filter(exitedOnItsOwn);
+  const last = exits.at(-1);
+  const failure = last && describeTaskFailure(last);
+  const error = failure?.cause ?? restart?.error;
+  if (error === undefined) return undefined;
+  return {
+    count: restart?.attempt ?? exits.length,
+    at: last?.status.timestamp ?? meta.createdAt,
+    error,
+    isRejection: last?.status.state === "rejected",
+    taskId: failure?.taskId,
+  };
+}

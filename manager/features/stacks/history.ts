@@ -1,0 +1,84 @@
+import { assertPresent } from "../../../base/assert.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import {
+  getPlanId,
+  type PlannedService,
+  type Stack,
+  type StackPlan,
+  type StackRevision,
+} from "../../../model/stack/stack.ts";
+import type { IndexedView } from "../../store/reads.ts";
+
+/* Reads a stack's revisions and services. */
+
+/** A revision with its contents. */
+export interface Deploy {
+  readonly stack: string;
+  readonly revision: StackRevision;
+  readonly plan: StackPlan;
+}
+
+export function getDeploy(view: View, stack: string, revision: StackRevision): Deploy {
+  const id = getPlanId(stack, revision.number);
+  return { stack, revision, plan: assertPresent(view.stackPlan(id), `the plan of stack revision ${id}`) };
+}
+
+/** Returns the stack's revisions, oldest first. */
+export function listDeploys(view: View, stack: string): readonly Deploy[] {
+  return (view.stack(stack)?.revisions ?? []).map((revision) => getDeploy(view, stack, revision));
+}
+
+export function findLastSuccess(view: View, stack: string): Deploy | undefined {
+  return listDeploys(view, stack).findLast(hasSucceeded);
+}
+
+export function hasSucceeded({ revision }: Deploy): boolean {
+  return revision.state === "succeeded";
+}
+
+/** After a failure, this is the last success. Otherwise, it is the last success with other specs. */
+export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefined {
+  const deploys = listDeploys(view, id);
+  const last = deploys.at(-1);
+  if (last === undefined || !hasSucceeded(last)) return deploys.findLast(hasSucceeded);
+  const current = listRecordedServices(last.plan);
+  return deploys.findLast((other) => hasSucceeded(other) && !hasSameSpecs(listRecordedServices(other.plan), current));
+}
+
+export function hasSameSpecs(left: readonly PlannedService[], right: readonly PlannedService[]): boolean {
+  const ids = new Set(left.map(({ specId }) => specId));
+  return left.length === right.length && right.every(({ specId }) => ids.has(specId));
+}
+
+/** Returns the services that a rollback to this revision restores. */
+export function listRecordedServices({ services, others }: StackPlan): readonly PlannedService[] {
+  return [...services, ...others.filter((other) => "specId" in other)];
+}
+
+export function getSpec(view: View, { name, specId }: PlannedService): ServiceSpec {
+  return assertPresent(view.stackSpec(specId), `the recorded spec of service ${name}`).spec;
+}
+
+export function listWrittenNames({ plan, revision }: Deploy): ReadonlySet<string> {
+  const names = new Set<string>();
+  for (const step of plan.steps.slice(0, revision.step)) if (step.kind === "write") names.add(step.name);
+  return names;
+}
+
+export function findStackService(view: View, stack: string, name: string): ConfiguredService | undefined {
+  const service = view.serviceByName(name);
+  return service?.spec.Name === name && service.spec.Labels[stackLabel] === stack
+    ? getRequestedService(service)
+    : undefined;
+}
+
+export function listServices(view: IndexedView, stack: string): readonly ConfiguredService[] {
+  return view
+    .find("service", "stack", stack)
+    .filter(({ removedAt, attachedTo }) => removedAt === undefined && attachedTo === undefined)
+    .map(getRequestedService);
+}

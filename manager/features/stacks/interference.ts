@@ -1,0 +1,39 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { getAutomaticRollback } from "../../../model/compat/services.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { PlannedService } from "../../../model/stack/stack.ts";
+import { type Failed, findUpdateFailure } from "./health.ts";
+import { getSpec } from "./history.ts";
+import { isOnSpec } from "./recorded-spec.ts";
+
+/* Detects that the planner or a user has taken a service off its revision. These checks read no tasks. */
+
+export function checkWrittenService(view: View, entry: PlannedService, service: ConfiguredService): Failed | undefined {
+  const spec = getSpec(view, entry);
+  if (isOnSpec(view, service.spec, spec)) return findUpdateFailure(service);
+  const rollback = getAutomaticRollback(service);
+  // The service's history omits large specs.
+  const failedSpec = service.revisions?.find(({ number }) => number === rollback?.revision)?.spec;
+  if (rollback === undefined || (failedSpec !== undefined && !isOnSpec(view, failedSpec, spec))) return modified;
+  return (
+    findUpdateFailure(service) ?? {
+      kind: "failed",
+      cause: rollback.stage === "release" ? "release" : "update",
+      message: `the update failed and was rolled back: ${service.updateStatus?.message ?? rollback.cause}`,
+      taskId: rollback.taskId,
+    }
+  );
+}
+
+/** A revision must not overwrite a version that a user has deployed after it. Rollbacks reuse earlier numbers. */
+export function checkPendingService(view: View, entry: PlannedService, service: ConfiguredService): Failed | undefined {
+  const { revision = 0, specVersion = 0 } = entry.before ?? {};
+  const isNewer = (service.revision?.number ?? 1) > revision && service.specVersion > specVersion;
+  return isNewer && !isOnSpec(view, service.spec, getSpec(view, entry)) ? modified : undefined;
+}
+
+const modified: Failed = {
+  kind: "failed",
+  cause: "modified",
+  message: "another client updated it or rolled it back during the deploy",
+};

@@ -1,0 +1,70 @@
+import { never } from "../../../../base/clock.ts";
+import { SkeinError } from "../../../../base/error.ts";
+import type { Change } from "../../../../model/cluster/view.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
+import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import { findUnfinishedRevision, type Stack } from "../../../../model/stack/stack.ts";
+import type { Task } from "../../../../model/task/task.ts";
+import { type Controller, createFailingJob, type Job, type LeaderPort } from "../../../io/controller/controller.ts";
+import { decide } from "../decide.ts";
+import { evaluateHealth, type Health } from "../health.ts";
+
+/** Submits `advanceStack` whenever a stack has a step that is due. */
+export function createStackController(port: LeaderPort): Controller {
+  // Without this cache, each status report would cause a read of all tasks of the stack.
+  let healths = new WeakMap<Service, Health>();
+  const getHealth = (service: ConfiguredService): Health => {
+    const health = healths.get(service) ?? evaluateHealth(port.view(), service);
+    healths.set(service, health);
+    return health;
+  };
+  const findTaskOwner = (change: Change, before: unknown): Service | undefined => {
+    const task = change.table === "task" ? (change.row ?? (before as Task | undefined)) : undefined; // A task's change has a task.
+    return task && port.view().service(task.serviceId);
+  };
+  const stopListening = port.onCommit((changes) => {
+    for (const { change, before } of changes) {
+      const service = findTaskOwner(change, before);
+      if (service !== undefined) healths.delete(service);
+      // A task from before a change of constraints is up to date only while its node satisfies them.
+      else if (change.table === "node") healths = new WeakMap();
+    }
+  });
+  port.signal.addEventListener("abort", stopListening);
+
+  return {
+    name: "stacks",
+    watches: (change, before) => {
+      if (change.table === "stack" || change.table === "service" || change.table === "node") return true;
+      const stack = findTaskOwner(change, before)?.spec.Labels[stackLabel];
+      return stack !== undefined && findUnfinishedRevision(port.view().stack(stack)) !== undefined;
+    },
+    plan: ({ view }) => {
+      const [jobs, now]: [Job[], number] = [[], port.getPlanningTime()];
+      let wakeAt = never;
+      for (const stack of view.all("stack")) {
+        const job = { key: stack.id, failure: "failed to update a stack; retrying", logFields: { stack: stack.id } };
+        try {
+          const decision = decide(stack, { view, now, getHealth });
+          if (decision.kind === "wait") wakeAt = Math.min(wakeAt, decision.wakeAt);
+          else jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
+        } catch (error) {
+          jobs.push(createFailingJob(job, error));
+        }
+      }
+      return { jobs, wakeAt: wakeAt === never ? never : wakeAt - now + port.clock.now() };
+    },
+  };
+}
+
+async function advance({ submit }: LeaderPort, stack: Stack, signal: AbortSignal): Promise<void> {
+  const { id } = stack;
+  try {
+    await submit({ kind: "advanceStack", id }, signal);
+  } catch (error) {
+    const revision = findUnfinishedRevision(stack)?.number;
+    // The planner would reject the same step again, for example because a node has no free ports.
+    if (!(error instanceof SkeinError) || error.http === 503 || revision === undefined) throw error;
+    await submit({ kind: "failStackRevision", id, revision, error: error.message }, signal);
+  }
+}

@@ -1,0 +1,10 @@
+import type { ManagerFeature } from "../feature.ts";
+import { commands } from "./commands.ts";
+import { cancelUnfinishedRevisions } from "./control/submit.ts";
+import { createStackController } from "./io/stack-controller.ts";
+
+export const managerFeature: ManagerFeature = {
+  commands,
+  createControllers: (port) => [createStackController(port)],
+  onClusterRestore: cancelUnfinishedRevisions,
+};

@@ -1,0 +1,179 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import { mediaTypes } from "../../../model/image/image.ts";
+import { listImageReferences } from "../../../model/image/references.ts";
+import { networkSpec } from "../../plan/scenario/spec.ts";
+import { deployer, StackClient } from "./test/client.ts";
+import { StackCluster } from "./test/cluster.ts";
+
+let cluster: StackCluster;
+beforeEach(() => {
+  cluster = new StackCluster();
+});
+
+async function rollBack(options = {}) {
+  const response = await cluster.admin.rollBack(options);
+  await cluster.finish();
+  expect(cluster.states.at(-1)).toBe("succeeded");
+  return response;
+}
+
+function deploySecret(content: string | number, tag = "1") {
+  return cluster.deploy(
+    { web: `image=web:${tag} secret=shop_key` },
+    { Secrets: [cluster.admin.toFile("shop_key", `${content}`)], Prune: true },
+  );
+}
+
+test("restarts only the services that differ, runs no release command, and names its limits", async () => {
+  for (const tag of [1, 2, 2])
+    await cluster.deploy(
+      { db: "volume=shop_data:/data", web: `image=web:${tag} skein.release.command=migrate` },
+      { Message: `v${tag}` },
+    );
+  cluster.updateService("web", "replicas=2");
+  const db = cluster.runningTasks.find(({ serviceName }) => serviceName === "shop_db");
+  const { Warnings } = await cluster.admin.rollBack({ DryRun: true });
+  expect(Warnings.join("\n")).toMatch(
+    /release command of shop_web\n.*volumes of shop_db\n.*shop_web \(replicas 1 → 2\)/,
+  );
+  expect(await rollBack()).toMatchObject({ Revision: 3, RollbackTo: 1, Warnings });
+  expect([cluster.runningImages, cluster.commands]).toEqual([
+    ["db:1", "web:1"],
+    ["web:1", "web:2"],
+  ]);
+  expect(cluster.runningTasks).toContain(db);
+  expect(await cluster.admin.listRevisions()).toMatchObject([
+    { By: "admin", Message: "v1" },
+    { Changed: ["shop_web"], IsRollbackTarget: true },
+    { Kind: "rollback" },
+  ]);
+});
+
+test("recreates a pruned service with its network and secret, and removes the added service", async () => {
+  const Networks = [{ ...networkSpec("shop_old", []), Labels: { "com.docker.stack.namespace": "shop" } }];
+  const Secrets = [cluster.admin.toFile("shop_key", "1")];
+  await cluster.deploy(
+    { old: "network=shop_old secret=shop_key skein.release.command=migrate" },
+    { Networks, Secrets },
+  );
+  await cluster.deploy({ web: "" }, { Prune: true });
+  expect((await cluster.admin.inspect(2)).Removed).toMatchObject([{ Kind: "network" }]);
+  await rollBack();
+  expect([cluster.runningImages, cluster.commands]).toEqual([["old:1"], ["old:1"]]);
+});
+
+test("restores services from before the history, and from another file of the stack", async () => {
+  cluster.world.mustRun({ kind: "createNetwork", spec: networkSpec("shared", []) });
+  for (const { Spec: spec } of cluster.admin.toServices({ web: "network=shared" }))
+    cluster.world.mustRun({ kind: "createService", spec });
+  await cluster.wait(10);
+  await cluster.deploy({ api: "" });
+  await cluster.deploy({ web: "image=web:2" });
+  await rollBack();
+  expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  await rollBack({ To: 1 });
+  expect(cluster.runningImages).toEqual(["web:1"]);
+});
+
+test("rejects a revision that is missing or has failed", async () => {
+  await expect(rollBack()).rejects.toMatchObject({ http: 404 });
+  for (const tag of ["1", "bad"]) await deploySecret(1, tag);
+  await expect(rollBack({ To: 2 })).rejects.toThrow("has not succeeded");
+  await expect(rollBack({ To: 0 })).rejects.toThrow("has no revision 0");
+});
+
+describe("permissions", () => {
+  test.each(["web", "other"])("do not let a deployer restore a host mount after a deploy of %s", async (key) => {
+    await cluster.deploy({ web: "bind" });
+    await cluster.deploy({ [key]: "" }, { Prune: true });
+    await expect(new StackClient(cluster.world, deployer).rollBack()).rejects.toMatchObject({ http: 403 });
+  });
+
+  test("apply to the automatic rollback of a deployer's revision", async () => {
+    await cluster.deploy({ web: "bind" });
+    await new StackClient(cluster.world, deployer).deploy({ web: "image=web:bad" }, { Atomic: true });
+    await cluster.finish();
+    expect((await cluster.admin.inspect(2)).Warnings.join()).toMatch(/failed to roll back .* lacks permission/);
+  });
+
+  test.each([
+    [undefined, "token"],
+    [deployer, undefined],
+  ])("give %j the admin's registry credentials: %s", async (caller, auth) => {
+    await cluster.deploy(
+      {},
+      { Services: cluster.admin.toServices({ old: "" }).map((each) => ({ ...each, RegistryAuth: "token" })) },
+    );
+    await cluster.deploy({ web: "" }, { Prune: true });
+    await new StackClient(cluster.world, caller).rollBack();
+    expect(cluster.getService("old").registryAuth).toBe(auth);
+  });
+});
+
+describe("atomic deploy", () => {
+  test.each(["bad", "bad onfail=rollback", "late", "late onfail=rollback", "hang"])(
+    "returns every service after the image %s",
+    async (tag) => {
+      await cluster.deploy({ api: "", web: "after=api" });
+      await cluster.deploy({ api: "image=api:2", added: "", web: `after=api image=web:${tag}` }, { Atomic: true });
+      await cluster.wait(100);
+      expect(await cluster.admin.listRevisions()).toMatchObject([
+        {},
+        { State: "failed", RolledBackBy: 3 },
+        { State: "succeeded" },
+      ]);
+      expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+    },
+  );
+
+  test("keeps the replica that the failed update has not replaced", async () => {
+    await cluster.deploy({ web: "order=start-first" });
+    const tasks = cluster.runningTasks;
+    await cluster.deploy({ web: "order=start-first image=web:missing" }, { Atomic: true });
+    expect([cluster.states[2], cluster.runningTasks]).toEqual(["succeeded", tasks]);
+  });
+
+  test("does not make a protected route public", async () => {
+    const route = "skein.http.host=a.test skein.http.port=80";
+    await cluster.deploy({ web: route });
+    await cluster.deploy({ web: `${route} skein.http.allow=10.0.0.0/8 image=web:bad` }, { Atomic: true });
+    expect([cluster.runningImages, cluster.getService("web").spec.Labels["skein.http.allow"]]).toEqual([
+      ["web:1"],
+      "10.0.0.0/8",
+    ]);
+  });
+});
+
+describe("retention", () => {
+  test("keeps the last success and its secret through many failures, and bounds the rest", async () => {
+    await deploySecret("good");
+    for (let attempt = 0; attempt < 20; attempt += 1) await deploySecret(attempt, "bad");
+    expect([cluster.states.length, [...cluster.world.state.stackSpecs()].length, cluster.secretNames.length]).toEqual([
+      10, 10, 12,
+    ]);
+    expect(await rollBack()).toMatchObject({ RollbackTo: 1 });
+    expect(await deploySecret("good")).toMatchObject({ Unchanged: true });
+  });
+
+  test("lets a user remove a leaked secret, and restores the revision only with a replacement", async () => {
+    for (const content of ["leaked", "new"]) await deploySecret(content);
+    const [{ id }] = cluster.world.state.secrets();
+    cluster.world.mustRun({ kind: "removeSecret", id });
+    await expect(rollBack()).rejects.toThrow("secret shop_key of revision 1 was removed");
+    cluster.world.mustRun({ kind: "createSecret", spec: cluster.admin.toFile("shop_key", "new") });
+    expect((await rollBack()).Warnings.join()).toContain("uses its new content");
+  });
+
+  test("keeps the pushed image of a pruned service", async () => {
+    const image = { stack: "shop", digest: `sha256:${"a".repeat(64)}` };
+    cluster.world.mustRun({
+      kind: "stageImage",
+      ...image,
+      content: { mediaType: mediaTypes.manifest, blobs: [], platforms: [] },
+      seeds: [],
+    });
+    cluster.world.mustRun({ kind: "tagImage", ...image, name: "old:1" });
+    for (const key of ["old", "web"]) await cluster.deploy({ [key]: "" }, { Prune: true });
+    expect(listImageReferences(cluster.world.state).get(image.digest)).toMatchObject([{ service: "shop_old" }]);
+  });
+});

@@ -1,0 +1,87 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { isHeld } from "../../../model/release/hold.ts";
+import { listRevisions } from "../../../model/service/revision.ts";
+import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { StackServiceStatus } from "../../../model/stack/api.ts";
+import type { PlannedService } from "../../../model/stack/stack.ts";
+import { isRunning } from "../../../model/task/task.ts";
+import { isOutdated } from "../../plan/reconcile/outdated.ts";
+import { type DecisionInput, getTargetHealth } from "./decide.ts";
+import {
+  type Deploy,
+  findStackService,
+  getSpec,
+  hasSucceeded,
+  listDeploys,
+  listRecordedServices,
+  listWrittenNames,
+} from "./history.ts";
+import { checkWrittenService } from "./interference.ts";
+import { isOnSpec } from "./recorded-spec.ts";
+
+/** Returns the state of each service of a revision, and the revisions that the service runs now. */
+export function describeServices(deploy: Deploy, input: DecisionInput): readonly StackServiceStatus[] {
+  const { stack, plan } = deploy;
+  const { view } = input;
+  const written = listWrittenNames(deploy);
+  const findRevision = createRevisionFinder(view, deploy);
+  const entries = new Map(plan.services.map((entry) => [entry.name, entry]));
+  return plan.steps
+    .flatMap((step) => (step.kind === "write" ? (entries.get(step.name) ?? []) : []))
+    .map((entry) => {
+      const service = findStackService(view, stack, entry.name);
+      const runs = service === undefined ? [] : listRunningSpecs(view, service).map(findRevision);
+      return {
+        Name: entry.name,
+        ...(service && { ID: service.id }),
+        Image: getSpec(view, entry).TaskTemplate.ContainerSpec.Image,
+        Effect: entry.effect,
+        ...(written.has(entry.name) ? describeState(deploy, entry, service, input) : { State: "pending" }),
+        Runs: [...new Set(runs)].sort((left, right) => left - right),
+      };
+    });
+}
+
+function describeState(
+  deploy: Deploy,
+  entry: PlannedService,
+  service: ConfiguredService | undefined,
+  input: DecisionInput,
+): Pick<StackServiceStatus, "State" | "Message"> {
+  if (hasSucceeded(deploy)) return { State: "converged" };
+  if (service === undefined) return { State: "failed", Message: "the service was removed" };
+  const health = checkWrittenService(input.view, entry, service) ?? getTargetHealth(deploy, { entry, service }, input);
+  if (health.kind === "held") return { State: "held" };
+  if (health.kind === "running") return { State: health.stableAt > input.now ? "monitoring" : "converged" };
+  const { failure, finishedAt } = deploy.revision;
+  const isCause = failure?.Service === entry.name;
+  // Later revisions are expected to change the service.
+  if (health.kind === "failed" && health.cause === "modified" && finishedAt !== undefined)
+    return { State: isCause ? "failed" : "updating", Message: "the service has another spec now" };
+  return { State: health.kind === "failed" || isCause ? "failed" : "updating", Message: health.message };
+}
+
+/** An entry is undefined if the service no longer stores the spec of a task. */
+function listRunningSpecs(view: View, service: ConfiguredService): readonly (ServiceSpec | undefined)[] {
+  const { spec, previousSpec, previousSpecVersion } = service;
+  const tasks = [...view.tasksOfService(service.id)].filter((task) => task.release === undefined && isRunning(task));
+  if (isJob(spec) || tasks.length === 0) return isHeld(service) ? (previousSpec ? [previousSpec] : []) : [spec];
+  return tasks.map((task) => {
+    if (!isOutdated(task, service, view)) return spec;
+    if (task.specVersion === previousSpecVersion) return previousSpec;
+    return listRevisions(service).findLast(({ specVersion }) => specVersion === task.specVersion)?.spec;
+  });
+}
+
+/** Several revisions can have the same spec. The inspected revision is preferred, and then the newest success. */
+function createRevisionFinder(view: View, deploy: Deploy): (spec: ServiceSpec | undefined) => number {
+  const newestFirst = listDeploys(view, deploy.stack).toReversed();
+  const ranked = [deploy, ...newestFirst.filter(hasSucceeded), ...newestFirst.filter((other) => !hasSucceeded(other))];
+  const candidates = Map.groupBy(
+    ranked.flatMap(({ plan, revision: { number } }) => listRecordedServices(plan).map((entry) => ({ entry, number }))),
+    ({ entry }) => entry.name,
+  );
+  return (spec) =>
+    (spec && candidates.get(spec.Name)?.find(({ entry }) => isOnSpec(view, spec, getSpec(view, entry)))?.number) ?? 0;
+}

@@ -1,0 +1,121 @@
+import type { Instant } from "../../base/clock.ts";
+import type { ServiceId } from "../../base/id.ts";
+import type { Caller } from "../cluster/access.ts";
+import type { Meta } from "../cluster/meta.ts";
+import type { NetworkSpec } from "../network/network.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+import type {
+  StackDeployRequest,
+  StackDeployResponse,
+  StackFailure,
+  StackObjectChange,
+  StackRevisionDetails,
+  StackRevisionState,
+  StackRevisionSummary,
+} from "./api.ts";
+import type { DeployStep } from "./order.ts";
+
+/** The history of a stack, whose name is the ID. Every step of a deploy writes this row, so it holds no specs. */
+export interface Stack {
+  readonly id: string;
+  readonly meta: Meta;
+  /** Oldest first. Only the last revision can be unfinished. Empty while the first revision is being stored. */
+  readonly revisions: readonly StackRevision[];
+}
+
+export interface StackRevision {
+  readonly number: number;
+  readonly kind: StackRevisionSummary["Kind"];
+  readonly state: StackRevisionState;
+  readonly createdAt: Instant;
+  readonly finishedAt?: Instant;
+  readonly by?: string;
+  readonly message?: string;
+  readonly isAtomic?: true;
+  /** The index of the next step in the plan. */
+  readonly step: number;
+  /** The start of the current wait. */
+  readonly stepAt: Instant;
+  readonly error?: string;
+  readonly failure?: StackFailure;
+  readonly rollbackTo?: number;
+  readonly supersededBy?: number;
+  readonly rolledBackBy?: number;
+  /** The idempotency keys of the requests that this revision serves. */
+  readonly requestKeys?: readonly string[];
+}
+
+/** The contents of a revision. The row is written when the revision starts and when it ends. */
+export interface StackPlan {
+  readonly id: string;
+  readonly meta: Meta;
+  readonly services: readonly PlannedService[];
+  /** The stack's services that the revision neither deploys nor removes, as of the last successful revision. */
+  readonly others: readonly OtherService[];
+  readonly reservations: readonly PlannedService[];
+  readonly steps: readonly DeployStep[];
+  /** A rollback creates these networks again if they were pruned. */
+  readonly networks: readonly NetworkSpec[];
+  /** Never shown to clients. */
+  readonly registryAuths: readonly string[];
+  readonly dnsNames?: readonly string[];
+  /** Set if the stack's unused objects are pruned after a success. Lists the exceptions. */
+  readonly pruneExcept?: NonNullable<StackDeployRequest["Keep"]>;
+  readonly timeoutMs?: number;
+  /** Each step is authorized with these permissions. Absent for an admin. */
+  readonly caller?: Caller;
+  readonly askedFrom?: string;
+  /** The response to a retry of the request. */
+  readonly response: StackDeployResponse;
+  readonly removed?: StackRevisionDetails["Removed"];
+  readonly laterWarnings?: readonly string[];
+}
+
+export interface PlannedService {
+  readonly name: string;
+  readonly specId: string;
+  readonly effect: StackObjectChange["Effect"];
+  readonly dependsOn: readonly string[];
+  /** An index into `StackPlan.registryAuths`. */
+  readonly auth?: number;
+  readonly extensionLabels?: readonly string[];
+  /** Set if only the cluster's image store has the image. */
+  readonly isPushed?: true;
+  /** Set if a revision has created the service. A rollback removes no other service. */
+  readonly isOwned?: true;
+  /** The service when the revision was accepted, with the highest numbers that it had used. */
+  readonly before?: { readonly id: ServiceId; readonly revision: number; readonly specVersion: number };
+}
+
+export type OtherService = PlannedService | Pick<PlannedService, "name" | "isOwned">;
+
+/** A service spec, which revisions share. It refers to networks by name, because a rollback may recreate them. */
+export interface StackSpec {
+  readonly id: string;
+  readonly meta: Meta;
+  readonly stack: string;
+  readonly spec: ServiceSpec;
+}
+
+export interface StackView {
+  stack(name: string): Stack | undefined;
+  stackPlan(id: string): StackPlan | undefined;
+  stackSpec(id: string): StackSpec | undefined;
+  stackSpecs(): Iterable<StackSpec>;
+}
+
+export function getPlanId(stack: string, revision: number): string {
+  return `${stack}/${revision}`;
+}
+
+export function findUnfinishedRevision(stack: Stack | undefined): StackRevision | undefined {
+  const last = stack?.revisions.at(-1);
+  return last?.state === "deploying" || last?.state === "paused" ? last : undefined;
+}
+
+/** Returns the specs of the stack's unfinished revision, including those of services that do not exist yet. */
+export function listPendingSpecs(view: StackView, stack: string): readonly ServiceSpec[] {
+  const revision = findUnfinishedRevision(view.stack(stack));
+  const plan = revision && view.stackPlan(getPlanId(stack, revision.number));
+  return (plan?.services ?? []).flatMap(({ specId }) => view.stackSpec(specId)?.spec ?? []);
+}
