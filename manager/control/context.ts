@@ -1,12 +1,16 @@
 import type { Instant } from "../../base/clock.ts";
 import type { Id } from "../../base/id.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { ManagerFeature } from "../features/feature.ts";
+import type { Draft } from "../store/draft.ts";
 
 /** The inputs of a command other than the cluster state. */
 export interface Context {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
   readonly features: readonly ManagerFeature[];
+  /** Set for a compound command, which executes other commands. */
+  readonly execute?: (draft: Draft, command: Command, context: Context) => CommandResult;
   /** The current Raft voters. They are used to reject a demotion that would cause loss of quorum. */
   readonly voters: readonly Voter[];
   /**

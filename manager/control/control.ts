@@ -27,7 +27,7 @@ function executeAndAudit(draft: Draft, command: Command, context: Context): Comm
   const { caller } = command;
   // The checks run in the command's own transaction, so they see exactly the state that the command acts on.
   if (caller !== undefined) authorizeCommand(caller, command, { access, all: draft });
-  const result = apply(draft, command, context);
+  const result = apply(draft, command, isCompound === true ? { ...context, execute } : context);
   if (isCompound !== true) authorizeEffects(draft, caller);
   enforceSizeLimits(draft, command);
   recordChange(draft, command, getAuditRule(command, context), { result, context });

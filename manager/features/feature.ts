@@ -54,7 +54,7 @@ export interface Feature {
 }
 
 /** The part of a feature that only managers load. Each feature exports this object from `NAME/manager.ts`. */
-export interface ManagerFeature extends OutageHooks {
+export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, OutageHooks {
   readonly commands: Partial<CommandTable<Command>>;
   /** Called once in each leader's term. */
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];

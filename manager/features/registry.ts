@@ -33,6 +33,13 @@ export const features: readonly Feature[] = [
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {
-  const loaders = features.flatMap(({ loadManager }) => loadManager ?? []);
-  return Promise.all(loaders.map((load) => load().then(({ managerFeature }) => managerFeature)));
+  return Promise.all(
+    features.flatMap(
+      ({ loadManager, getSpecWarnings }) =>
+        loadManager?.().then(({ managerFeature }) => ({
+          ...managerFeature,
+          ...(getSpecWarnings && { getSpecWarnings }),
+        })) ?? [],
+    ),
+  );
 }

@@ -1,6 +1,7 @@
 import { precondition } from "../../base/error.ts";
+import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
-import { parseStoredRoutes } from "../http/route.ts";
+import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
 import { releaseLabels } from "../release/release-command.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { sortForRemoval } from "./removal-order.ts";
@@ -54,6 +55,7 @@ export function orderDeploy(input: OrderInput): DeployOrder {
 
   const graph = new DependencyGraph(new Map(services.map(({ spec, dependsOn }) => [spec.Name, dependsOn])));
   for (const handover of handovers) addHandover(graph, handover, input);
+  addPortDependencies(graph, specs, existing);
   addAuthDependencies(graph, specs, existing);
   addReleaseDependencies(graph, specs, existing);
 
@@ -122,6 +124,36 @@ function addHandover(graph: DependencyGraph, handover: Handover, { stack, pruned
     `failed to move the protected route ${url} from ${last} to ${successor}: the route would have fewer restrictions in between, because ${first} must be deployed after ${last}. ` +
       `Move one route at a time, and remove depends_on from ${getKey(first)} for this deploy`,
   );
+}
+
+/** A port that moves between services must be free first. A rollback needs the opposite order of its deploy. */
+function addPortDependencies(
+  graph: DependencyGraph,
+  specs: readonly OrderedSpec[],
+  existing: readonly OrderedSpec[],
+): void {
+  const listPorts = ({ EndpointSpec, Labels }: OrderedSpec): readonly string[] => [
+    ...(EndpointSpec?.Ports ?? []).flatMap(({ Protocol = "tcp", PublishedPort }) =>
+      PublishedPort ? [`${Protocol}/${PublishedPort}`] : [],
+    ),
+    ...(Object.keys(Labels).some(isHttpLabel) ? Object.values(proxyPorts).map((port) => `route/${port}`) : []),
+  ];
+  // Routes share the proxy's ports with each other, but not with a published port.
+  const conflicts = (left: string, right: string): boolean =>
+    left.replace("route", "tcp") === right || left === right.replace("route", "tcp");
+  const portsAfter = new Map(specs.map((spec) => [spec.Name, listPorts(spec)]));
+  for (const spec of existing) {
+    const freed = listPorts(spec).filter((port) => portsAfter.get(spec.Name)?.includes(port) === false);
+    if (freed.length === 0) continue;
+    const takers = [...portsAfter].filter(([, ports]) =>
+      ports.some((port) => freed.some((other) => conflicts(port, other))),
+    );
+    graph.addDependents(
+      spec.Name,
+      takers.map(([name]) => name),
+      "released",
+    );
+  }
 }
 
 /** A route that switches to a new authentication service would deny all requests until that service has started. */

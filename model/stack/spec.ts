@@ -16,7 +16,9 @@ export interface OrderedSpec extends NamedLabels {
     readonly Resources?: { readonly Reservations?: object };
     readonly Networks?: readonly { readonly Target: string }[];
   };
-  readonly EndpointSpec?: { readonly Ports?: readonly unknown[] };
+  readonly EndpointSpec?: {
+    readonly Ports?: readonly { readonly Protocol?: string; readonly PublishedPort?: number }[];
+  };
 }
 
 /** Returns the services that the `forward-auth` labels of a service name. */

@@ -8,7 +8,6 @@ import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { getLimitWarnings } from "../../../model/service/unsupported-limits.ts";
 import { features } from "../../features/registry.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
@@ -22,9 +21,10 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
-import { getIgnoredPushedImageWarnings, pinStoredImage } from "../image/pin.ts";
+import { pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
+import { listSpecWarnings, parseRegistryAuth } from "./service-request.ts";
 
 export function serviceRoutes(): readonly ClusterRoute[] {
   return [
@@ -91,16 +91,15 @@ function withSpecWarnings(
   result: CommandResult,
   labelWarnings: readonly string[],
 ): CommandResult {
-  return { ...result, warnings: [...labelWarnings, ...result.warnings, ...listSpecWarnings(manager, spec)] };
-}
-
-/** Returns the warnings that the API adds to those of a command that creates or updates a service. */
-export function listSpecWarnings(manager: Pick<ReadBackend, "view">, spec: ServiceSpec): readonly string[] {
-  return [
-    ...getIgnoredPushedImageWarnings(manager.view(), spec),
-    ...features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
-    ...getLimitWarnings(spec.TaskTemplate, () => manager.view().nodes()),
-  ];
+  return {
+    ...result,
+    warnings: [
+      ...labelWarnings,
+      ...result.warnings,
+      ...features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
+      ...listSpecWarnings(manager, spec),
+    ],
+  };
 }
 
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
@@ -196,12 +195,6 @@ function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
  */
 function shouldRerunJob(call: Call): boolean {
   return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);
-}
-
-/** A missing header and "e30=" (an empty object) both mean that no credentials were sent. */
-export function parseRegistryAuth({ headers }: Pick<Call, "headers">): string | undefined {
-  const auth = headers["x-registry-auth"] ?? "";
-  return auth === "" || /^e30=*$/.test(auth) ? undefined : auth;
 }
 
 /** Parses an enum parameter. The first allowed value is the default. */

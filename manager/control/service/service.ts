@@ -42,6 +42,7 @@ import type { ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
+import { rejectSecondDatabaseServer } from "../../volume/writers.ts";
 import { done, isVersionCurrent, requireCurrentVersion, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
@@ -69,6 +70,7 @@ export function createService(
     return { id: existing.id, warnings };
   }
   const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
+  if (command.isStackRevision !== true) rejectSecondDatabaseServer(draft, command.spec);
   const { spec } = scaledSpec;
   const warnings = checkWithFeatures(draft, spec, {
     service: undefined,

@@ -53,6 +53,25 @@ describe("order", () => {
     });
   });
 
+  test.each(["", "skein.release.command=migrate"])("moves a published port to another service: %s", async (option) => {
+    await cluster.deploy({ api: `port=81:80 ${option}`, web: "" });
+    await cluster.deploy({ api: `image=api:2 ${option}`, web: `port=81:80 ${option && "after=api"}` });
+    expect(cluster.getService("web").endpoint.ports).toMatchObject([{ PublishedPort: 81 }]);
+    await cluster.admin.rollBack();
+    await cluster.finish();
+    expect(cluster.getService("api").endpoint.ports).toMatchObject([{ PublishedPort: 81 }]);
+  });
+
+  test("renames a service with a volume only if the old service is pruned", async () => {
+    const database = "image=postgres:1 volume=shop_data:/var/lib/postgresql/data";
+    await cluster.deploy({ db: database });
+    await expect(cluster.deploy({ pg: database })).rejects.toThrow("--prune");
+    const [{ Spec: spec }] = cluster.admin.toServices({ pg: database });
+    expect(() => cluster.world.mustRun({ kind: "createService", spec })).toThrow("--prune");
+    await cluster.deploy({ pg: database }, { Prune: true });
+    expect(cluster.runningTasks).toMatchObject([{ serviceName: "shop_pg" }]);
+  });
+
   test("runs a job again only if it has changed or failed", async () => {
     for (const tag of ["bad", "bad", 1, 1])
       await cluster.deploy({ job: `job=1:1 restart=none image=job:${tag}`, web: "after=job" });

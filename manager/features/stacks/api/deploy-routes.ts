@@ -18,7 +18,7 @@ import { parseIdempotencyKey } from "../../../api/forwarding/idempotency.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { pinStoredImage } from "../../../api/image/pin.ts";
 import { getReservedNames, listExtensionLabels, listStackServices } from "../../../api/routes/extension-labels.ts";
-import { listSpecWarnings, parseRegistryAuth } from "../../../api/routes/service.ts";
+import { listSpecWarnings, parseRegistryAuth } from "../../../api/routes/service-request.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";

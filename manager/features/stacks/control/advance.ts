@@ -7,6 +7,7 @@ import { decide, type Ending, hasJobFailed } from "../decide.ts";
 import { evaluateHealth, type Health } from "../health.ts";
 import { type Deploy, findLastSuccess, findStackService, getDeploy } from "../history.ts";
 import { admit, countBytes } from "./admit.ts";
+import { hasFreedPorts } from "./freed-ports.ts";
 import { type Actor, attempt, toActor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects } from "./retention.ts";
 import { proposeRollback, toRequestedService } from "./rollback.ts";
@@ -18,7 +19,7 @@ const errorLengthMax = 2_000;
 
 /**
  * Takes the stack's steps up to the next wait. A step and the new position are written together, so no step runs twice.
- * Returns true if further steps are due, but do not fit into this Raft entry.
+ * Returns true if further steps are due, but need another Raft entry.
  */
 export function advance(draft: Draft, name: string, context: Context): boolean {
   const { now } = context;
@@ -41,7 +42,7 @@ export function advance(draft: Draft, name: string, context: Context): boolean {
       if (draft.changes().some(({ table }) => table === "service")) return true;
       endRevision(draft, deploy, decision, context);
       break;
-    } else if (countBytes(draft.changes()) >= stepBytesMax) return true;
+    } else if (countBytes(draft.changes()) >= stepBytesMax || hasFreedPorts(draft)) return true;
     else if (!takeSteps(draft, deploy, context)) break;
   }
   return false;
@@ -82,7 +83,7 @@ function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
     mergeDraft(draft, nested);
     count += 1;
     bytes += countBytes(nested.changes());
-    if (bytes >= stepBytesMax) break;
+    if (bytes >= stepBytesMax || hasFreedPorts(nested)) break;
   }
   moveBy(Math.max(1, count));
   return true;

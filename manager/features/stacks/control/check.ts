@@ -15,10 +15,12 @@ import { type DeployStep, orderDeploy } from "../../../../model/stack/order.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
 import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
+import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { mapNetworks } from "../recorded-spec.ts";
 import { resolveFiles, storeFiles } from "./files.ts";
 import { requireAuthServices, requireUnusedForAuth } from "./forward-auth.ts";
+import { releaseFreedPorts } from "./freed-ports.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
 import { applyStep } from "./steps.ts";
 
@@ -78,7 +80,14 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
   const input = { ...actor, stack, dnsNames, rollbackTo, services: new Map(all.map((each) => [each.spec.Name, each])) };
   const outcome = createDraft(objects);
-  warnings.push(...files.warnings, ...order.steps.flatMap((step) => applyStep(outcome, step, input)));
+  warnings.push(...files.warnings);
+  for (const step of order.steps) {
+    warnings.push(...applyStep(outcome, step, input));
+    releaseFreedPorts(outcome, step);
+  }
+  for (const { getSpecWarnings } of actor.context.features)
+    warnings.push(...specs.flatMap((spec) => getSpecWarnings?.(spec) ?? []));
+  rejectRenamedWriters(draft, specs, others);
   requireAuthServices(outcome, specs);
 
   const services = requested.map((service) => describeService(draft, outcome, service, proposal));

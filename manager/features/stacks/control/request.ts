@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../../base/assert.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { Command, CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
@@ -5,7 +6,6 @@ import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { PlannedService, StackPlan } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
-import { execute } from "../../../control/control.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 
 export interface RequestOptions {
@@ -48,6 +48,7 @@ export function toActor({ by, askedFrom, caller }: CommandEnvelope, context: Con
 
 /** Executes a command exactly as if the user had sent it. If it throws, the draft is unchanged. */
 export function executeAs(draft: Draft, command: Command, { author, context }: Actor): CommandResult {
+  const execute = assertPresent(context.execute, "the context of a compound command");
   const nested = createDraft(draft);
   const result = execute(nested, { ...command, ...author }, context);
   mergeDraft(draft, nested);

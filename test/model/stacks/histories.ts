@@ -1,0 +1,38 @@
+import type { Random } from "../../../raft/test/random.ts";
+
+/**
+ * Generates a history of the stack shop. A line such as `stack ci deploy 7 atomic` deploys version 7 of its file: see
+ * `StackSimulation`. The other lines are those of the storage histories.
+ */
+export function generateStackOperations(random: Random): readonly string[] {
+  const pick = (...options: readonly string[]): string => random.pick(options) ?? "";
+  const flags = (probability: number, ...all: readonly string[]): string[] =>
+    all.filter(() => random.chance(probability));
+  const user = (): string => pick("admin", "ci");
+  const service = (): string => pick("shop_web", "shop_worker", "shop_extra");
+  let version = 0;
+  const deploy = (): string => {
+    version += 1;
+    const options = [
+      ...flags(0.4, "atomic", "prune", "extra", "revert"),
+      ...flags(0.12, "bind", "broken", "invalid", "canary"),
+    ];
+    return ["stack", user(), "deploy", version, ...options].join(" ");
+  };
+  const progress = (): readonly string[] =>
+    Array.from({ length: 1 + random.below(4) }, () => ["work", "wait 6000"]).flat();
+  const kinds: readonly (readonly [number, () => string | readonly string[]])[] = [
+    [6, deploy],
+    [3, () => `stack ${user()} rollback ${pick("", `${1 + random.below(version + 1)}`)}`.trim()],
+    [8, progress],
+    [3, () => `busy ${random.below(1_000_000)}`],
+    [1, () => `fault ${random.below(1_000_000)}`],
+    [2, () => `${user()} update ${service()} ${pick("replicas=3", `image=manual:${random.below(1_000_000)}`)}`],
+    [1, () => `${user()} ${pick("rollback", "restart", "promote", "promote", "rm")} ${service()}`],
+    [2, () => `${user()} move shop_db 1 ${pick("m1", "w1", "w2")}`],
+    [2, () => pick("leader", "leader", "away 30000")],
+  ];
+  const weighted = kinds.flatMap(([weight, make]) => Array.from({ length: weight }, () => make));
+  const lines = Array.from({ length: 30 }, () => random.pick(weighted)?.() ?? []).flat();
+  return ["join w1", "join w2", "work", "stack admin deploy 0", "work", "wait 6000", "work", "wait 6000", ...lines];
+}

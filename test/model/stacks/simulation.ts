@@ -1,0 +1,196 @@
+import { SkeinError } from "../../../base/error.ts";
+import {
+  deployer,
+  enableStackRevisions,
+  StackClient,
+  type StackFile,
+} from "../../../manager/features/stacks/test/client.ts";
+import type { State } from "../../../manager/store/state.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import type { StackDeployResponse } from "../../../model/stack/api.ts";
+import type { StackRevision } from "../../../model/stack/stack.ts";
+import { isRunning, type Task } from "../../../model/task/task.ts";
+import { assertInvariant } from "../invariant.ts";
+import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
+
+/** What a user has requested. The invariants compare the cluster with this record, and never read the stored plans. */
+interface Expectation {
+  readonly version: string;
+  readonly keys: readonly string[];
+}
+
+/** Runs a history with stack deploys, and returns the violated invariant, if any. */
+export async function findStackViolation(
+  lines: readonly string[],
+  options: SimulationOptions,
+): Promise<string | undefined> {
+  const simulation = new StackSimulation(options);
+  try {
+    for (const line of lines) await simulation.take(line);
+    await simulation.finish();
+    return undefined;
+  } catch (error) {
+    return error instanceof Error ? error.stack : String(error);
+  } finally {
+    simulation.cluster.stop();
+  }
+}
+
+/** Adds stack deploys and their invariants to the simulation of a cluster with storage. */
+class StackSimulation {
+  readonly cluster: ClusterSimulation;
+  readonly #reached: Set<string>;
+  readonly #expected = new Map<number, Expectation>();
+  /** The task that has run the release command of each version. */
+  readonly #releases = new Map<string, string>();
+  /** The revisions that have succeeded, including those that the history has dropped. */
+  readonly #successes = new Set<number>();
+
+  constructor({ reached = new Set(), ...options }: SimulationOptions) {
+    this.#reached = reached;
+    this.cluster = new ClusterSimulation({
+      ...options,
+      hasStorage: true,
+      compare: (changes) => this.#checkEntry(changes),
+    });
+    enableStackRevisions(this.cluster.world);
+  }
+
+  get #state(): State {
+    return this.cluster.world.state;
+  }
+
+  async take(line: string): Promise<void> {
+    const [subject, user = "", verb, version = "", ...flags] = line.split(" ");
+    if (subject !== "stack") return await this.cluster.take(line);
+    const client = new StackClient(this.cluster.world, user === "ci" ? deployer : undefined);
+    if (verb === "rollback") {
+      await this.#request((DryRun) => client.rollBack({ DryRun, ...(version !== "" && { To: Number(version) }) }));
+      return;
+    }
+    const file = createFile(user, version, flags);
+    const options = {
+      Atomic: flags.includes("atomic"),
+      Prune: flags.includes("prune"),
+      Secrets: [client.toFile("shop_key", version)],
+    };
+    const number = await this.#request((DryRun) => client.deploy(file, { ...options, DryRun }));
+    if (number !== undefined)
+      this.#expected.set(number, { version, keys: Object.keys(file).filter((key) => key !== "db") });
+  }
+
+  /** Checks that the last revision ends, and that the last success can be restored. */
+  async finish(): Promise<void> {
+    await this.#settle();
+    if (this.#successes.size === 0) return;
+    const To = Math.max(...this.#successes);
+    const { Unchanged } = await new StackClient(this.cluster.world).rollBack({ To });
+    const last = await this.#settle();
+    assertInvariant(Unchanged || last?.state === "succeeded", `the last success was not restored: ${last?.error}`);
+    this.#checkRunning(To);
+  }
+
+  async #settle(): Promise<StackRevision | undefined> {
+    await this.cluster.converge();
+    const last = this.#state.stack("shop")?.revisions.at(-1);
+    assertInvariant(
+      last?.state !== "deploying",
+      `revision ${last?.number} stays at step ${last?.step} in an idle cluster`,
+    );
+    return last;
+  }
+
+  async #request(send: (isDryRun: boolean) => Promise<StackDeployResponse>): Promise<number | undefined> {
+    // Let the planner and the controllers finish their due work, so that any further entry is the request's.
+    await this.cluster.take("wait 0");
+    const { index } = this.#state;
+    const trySend = (isDryRun: boolean): Promise<StackDeployResponse | SkeinError> =>
+      send(isDryRun).catch((error: unknown) => (error instanceof SkeinError ? error : Promise.reject(error)));
+    const predicted = await trySend(true);
+    assertInvariant(this.#state.index === index, "a dry run changed the state");
+    const result = await trySend(false);
+    assertInvariant(String(predicted) === String(result), `the dry run returned ${predicted} instead of ${result}`);
+    if (!(result instanceof SkeinError)) return result.Revision;
+    this.#reached.add(`status ${result.http}`);
+    assertInvariant(this.#state.index === index, "a rejected request changed the state");
+    return undefined;
+  }
+
+  /** Runs before the entry is applied. */
+  #checkEntry(changes: readonly Change[]): void {
+    for (const { table, row } of changes) {
+      if (table === "task" && row?.release !== undefined && row.desiredState === "complete") this.#checkRelease(row);
+      if (table !== "stack") continue;
+      if (row === undefined) this.#successes.clear();
+      const revisions = row?.revisions ?? [];
+      assertInvariant(revisions.length <= 10, "the history is not bounded");
+      assertInvariant(
+        revisions.slice(0, -1).every(({ finishedAt }) => finishedAt !== undefined),
+        "two revisions are in progress",
+      );
+      for (const revision of revisions) this.#track(revision);
+      if (revisions.at(-1)?.by === deployer.name) this.#checkDeployerStep(changes);
+    }
+  }
+
+  #track({ number, kind, state, rollbackTo = 0, rolledBackBy }: StackRevision): void {
+    this.#reached.add(`${kind} ${state}`);
+    if (rolledBackBy !== undefined) this.#reached.add("atomic rollback");
+    const restored = this.#expected.get(rollbackTo);
+    if (restored !== undefined) this.#expected.set(number, restored);
+    if (state !== "succeeded") this.#successes.delete(number);
+    else if (!this.#successes.has(number)) {
+      this.#successes.add(number);
+      this.#checkRunning(number);
+    }
+  }
+
+  #checkRunning(number: number): void {
+    const { version = "", keys = [] } = this.#expected.get(number) ?? {};
+    const hasVersion = ({ ContainerSpec: { Image, Secrets = [] } }: TaskSpec): boolean =>
+      Image === `app:${version}` && this.#state.get("secret", Secrets[0]?.SecretID ?? "")?.spec.Data === btoa(version);
+    assertInvariant(keys.length > 0, `revision ${number} was never requested`);
+    for (const key of keys) {
+      const service = this.#state.serviceByName(`shop_${key}`);
+      const tasks = service ? this.#state.tasksOfService(service.id).filter(isRunning).filter(isReplica) : [];
+      assertInvariant(
+        tasks.length > 0 && tasks.every(({ spec }) => hasVersion(spec)),
+        `revision ${number} has succeeded, but ${key} does not run version ${version}`,
+      );
+    }
+  }
+
+  #checkRelease({ id, spec }: Task): void {
+    const { Image } = spec.ContainerSpec;
+    assertInvariant((this.#releases.get(Image) ?? id) === id, `the release command of ${Image} ran twice`);
+    this.#releases.set(Image, id);
+  }
+
+  #checkDeployerStep(changes: readonly Change[]): void {
+    for (const { table, id, row } of changes) {
+      if (table !== "service" || row === undefined) continue;
+      const before = this.#state.get(table, id);
+      const { Image, Mounts = [] } = getRequestedService(row).spec.TaskTemplate.ContainerSpec;
+      const isSame =
+        before !== undefined && getRequestedService(before).spec.TaskTemplate.ContainerSpec.Image === Image;
+      assertInvariant(
+        isSame || Mounts.every(({ Type }) => Type !== "bind"),
+        `the deployer gave ${row.spec.Name} a host mount`,
+      );
+    }
+  }
+}
+
+function createFile(user: string, version: string, flags: readonly string[]): StackFile {
+  const when = (flag: string, option: string): string => (flags.includes(flag) ? option : "");
+  const app = `image=app:${version} secret=shop_key env=AUTHOR=${user} ${when("revert", "onfail=rollback")}`;
+  const release = `skein.release.command=${when("broken", "false") || "migrate"}`;
+  return {
+    db: `image=db:${Math.floor(Number(version) / 3)} volume=shop_data:/data`,
+    web: `${app} after=db replicas=2 ${release} ${when("canary", "skein.canary=1")}`,
+    worker: `${app} ${when("bind", "bind")} ${when("invalid", "network=missing")}`,
+    ...(flags.includes("extra") && { extra: `${app} global` }),
+  };
+}

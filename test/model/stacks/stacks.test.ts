@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { Random } from "../../../raft/test/random.ts";
+import { soakSize } from "../../../raft/test/soak.ts";
+import { shrink } from "../run.ts";
+import { generateStackOperations } from "./histories.ts";
+import { findStackViolation } from "./simulation.ts";
+
+/* Interleaves stack deploys with other operations. `SEED=n` sets the first history, and `RUNS=n` their number. */
+
+const first = Number(process.env["SEED"] ?? 0);
+const runs = Number(process.env["RUNS"] ?? soakSize({ sample: 10, full: 500 }));
+const perTest = 10;
+const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
+const situations = [
+  "deploy succeeded",
+  "deploy failed",
+  "deploy superseded",
+  "rollback succeeded",
+  "atomic rollback",
+  "status 403",
+];
+
+test.each(starts)("upholds the invariants of stack revisions, starting from seed %i", async (start) => {
+  const reached = new Set<string>();
+  for (let seed = start; seed < start + perTest; seed += 1) {
+    const lines = generateStackOperations(new Random(seed));
+    const rule = await findStackViolation(lines, { reached });
+    if (rule !== undefined)
+      expect.fail([rule, `SEED=${seed}`, ...(await shrink(lines, {}, rule, findStackViolation))].join("\n"));
+  }
+  if (start === 0) expect([...reached]).toEqual(expect.arrayContaining(situations));
+});
