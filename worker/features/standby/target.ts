@@ -247,16 +247,17 @@ async function prepareSpare(storage: VolumeDirectory, record: StandbyRecord, sig
   return true;
 }
 
+/** A spool or socket volume is often empty, so only a replica without any files is suspect. */
 async function rejectEmptySource(
   storage: VolumeDirectory,
   record: StandbyRecord | undefined,
   { names, emptyNames }: { readonly names: readonly string[]; readonly emptyNames: readonly string[] },
 ): Promise<void> {
+  if (emptyNames.length < names.length) return;
   for (const name of emptyNames)
     if (record !== undefined && !(await isEmpty(getSubdirectory(storage, record.current, name))))
       throw precondition(`volume ${name} is now empty on the source, so the previous copy is kept`);
-  if (emptyNames.length === names.length)
-    throw precondition(`volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`);
+  throw precondition(`volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`);
 }
 
 interface VolumeSize {
