@@ -1,11 +1,12 @@
 import { formatAge } from "../base/duration.ts";
+import { parseStorageName } from "../base/standby-storage.ts";
 import type { FailoverStarted, StandbyStatus } from "../model/api/volume-responses.ts";
 import type { Api } from "./api/api.ts";
 
 /** Returns the state of a replica's standby copy, for `skein service explain` and the dashboard. */
 export function describeStandby(status: StandbyStatus): string {
   const { Source, Target, Copy, IsSourceLost, PausedMs = 0, IntervalSeconds, Error: error } = status;
-  if (Target === undefined) return error ?? "no node has been selected yet";
+  if (Target === undefined) return error ?? "no standby copy is being refreshed";
   const withoutCopy =
     error !== undefined
       ? `${Target.Hostname} has no usable copy`
@@ -24,11 +25,25 @@ export function describeStandby(status: StandbyStatus): string {
 }
 
 /** Returns a line for each copy that is kept although the replica has continued with other data. */
-export function describeKeptCopies({ KeptCopies = [] }: StandbyStatus): readonly string[] {
+export function describeKeptCopies({ ServiceName, Slot, KeptCopies = [] }: StandbyStatus): readonly string[] {
   return KeptCopies.map(
     ({ Hostname, Volume, CapturedAt }) =>
-      `${Hostname} keeps a copy of the lost data from ${CapturedAt} in Docker volume ${Volume}; a failover does not return to it: see "Use a kept copy" in the guide to standby copies`,
+      `${Hostname} keeps a copy from ${CapturedAt}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
   );
+}
+
+/** A new node may have the hostname of a removed source. */
+export function formatSource({ Source }: StandbyStatus): string {
+  return Source.IsRemoved === true ? `the removed node ${Source.Hostname}` : Source.Hostname;
+}
+
+/** Returns the effect of a switch to a copy that the user has selected. */
+export function describeSelection(status: StandbyStatus): string {
+  const { ServiceName, Slot, Target, Copy, IsSourceLost, Obstacle } = status;
+  if (Target === undefined || Copy === undefined || IsSourceLost || Obstacle !== undefined)
+    return describeFailover(status);
+  const copy = `the copy on ${Target.Hostname} from ${Copy.CapturedAt} (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
+  return `${ServiceName}.${Slot} stops, and switches to ${copy}. Its current data stays on ${formatSource(status)}, but is no longer used.`;
 }
 
 /** Returns the effect that a failover would have now. */
@@ -43,13 +58,14 @@ export function describeFailover(status: StandbyStatus): string {
     Copy.MissedRestoreAt === undefined
       ? ""
       : ` The copy is from before the restore at ${Copy.MissedRestoreAt}, so the failover undoes that restore.`;
-  const caution = `If ${Source.Hostname} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
-  return `The data of ${replica} on ${Source.Hostname} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}`;
+  const caution = `If ${formatSource(status)} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
+  return `The data of ${replica} on ${formatSource(status)} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}`;
 }
 
 /** Accepts a loss of data only if `status`, which the user has seen, announced that loss. */
-export function startFailover(api: Api, status: StandbyStatus): Promise<FailoverStarted> {
-  return api.post(getFailoverPath(status), { query: getFailoverQuery(status) }) as Promise<FailoverStarted>;
+export function startFailover(api: Api, status: StandbyStatus, selectedId?: string): Promise<FailoverStarted> {
+  const query = { ...getFailoverQuery(status), ...(selectedId !== undefined && { copy: selectedId, replace: "true" }) };
+  return api.post(getFailoverPath(status), { query }) as Promise<FailoverStarted>;
 }
 
 export function getFailoverPath({ ServiceID }: StandbyStatus): string {

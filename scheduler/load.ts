@@ -46,6 +46,12 @@ export class Load {
     this.#reserve(getExcessDemand(demand, getDemand(predecessor.spec, [])), by);
   }
 
+  /** Counts a demand for which the node has no task yet. */
+  hold(demand: Demand, by: 1 | -1): void {
+    this.#reserve(demand, by);
+    for (const port of demand.hostPorts) addToCount(this.ports, port, by);
+  }
+
   #countTask(task: Task, by: 1 | -1): void {
     if (isLive(task)) this.wanted += by;
     if (isTerminal(task)) return;

@@ -111,6 +111,8 @@ const featureExceptions = [
   "manager/authz/rbac/own-data.ts",
   // A drain and its prediction must choose the same node, and that choice prefers the node with the standby copy.
   "manager/plan/drain-moves.ts",
+  // The planner must hold the capacity for a failover in the same cycle that reschedules the lost node's tasks.
+  "manager/plan/place/failover-capacity.ts",
 ];
 
 describe("the state of a volume copy", () => {

@@ -1,6 +1,5 @@
 import { formatAge } from "../../base/duration.ts";
-import { listStandbys } from "../../client/compat/routes.ts";
-import { isOnNode } from "../../client/standby.ts";
+import { parseStorageName } from "../../base/standby-storage.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import { formatCopyStatus } from "../../client/volume.ts";
@@ -8,6 +7,7 @@ import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { formatFlag, printList } from "../template/list.ts";
+import { listStandbyRows } from "./standby-copies.ts";
 
 export const list = command({
   usage: "volume ls [OPTIONS]",
@@ -29,21 +29,7 @@ export const list = command({
   run: async ({ api, terminal }, values) => {
     const size = values.quiet === true || values["no-size"] === true ? undefined : "true";
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node: values.node, size });
-    const standbyRows = (await listStandbys(api)).flatMap(({ Volumes, Target, Copy, ServiceName }) => {
-      if (Target === undefined || !isOnNode(Target, values.node)) return [];
-      const Status =
-        Copy === undefined ? "standby (incomplete)" : `standby (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
-      const { Hostname: Node, NodeID } = Target;
-      return Volumes.map((Name) => ({
-        Name,
-        Node,
-        NodeID,
-        Status,
-        Size: "N/A",
-        Services: ServiceName,
-        Age: formatCopyAge(Copy),
-      }));
-    });
+    const standbyRows = await listStandbyRows(api, { node: values.node, withSize: size !== undefined });
     const rows = copies
       .map((copy) => ({
         Name: copy.Name,
@@ -57,7 +43,9 @@ export const list = command({
       .concat(standbyRows)
       .sort((left, right) => compareNatural(left.Name, right.Name) || compareNatural(left.Node, right.Node));
     if (values.quiet === true) {
-      for (const name of new Set(rows.map(({ Name }) => Name))) terminal.printLine(name);
+      // Scripts pass these names to commands that accept only the volumes of services.
+      for (const name of new Set(rows.map(({ Name }) => Name)))
+        if (parseStorageName(name) === undefined) terminal.printLine(name);
       return 0;
     }
     const titles = {
@@ -75,6 +63,6 @@ export const list = command({
   },
 });
 
-function formatCopyAge({ AgeSeconds }: Pick<VolumeCopy, "AgeSeconds"> = {}): string {
+function formatCopyAge({ AgeSeconds }: Pick<VolumeCopy, "AgeSeconds">): string {
   return AgeSeconds === undefined ? "N/A" : formatAge(AgeSeconds * 1_000);
 }

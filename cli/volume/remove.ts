@@ -1,3 +1,4 @@
+import { parseStorageName } from "../../base/standby-storage.ts";
 import { CliError } from "../../client/error.ts";
 import { waitFor } from "../../client/wait.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
@@ -14,6 +15,7 @@ import {
   printDryRun,
   requireNode,
 } from "./preview.ts";
+import { prepareCopyRemoval } from "./standby-copies.ts";
 
 const usage = "volume rm [OPTIONS] VOLUME [VOLUME...]";
 const reportTimeoutMs = 60_000;
@@ -56,6 +58,8 @@ async function prepareRemoval(
   name: string,
   query: CopyQuery & { readonly node: string },
 ): Promise<Removal> {
+  const standbyId = parseStorageName(name);
+  if (standbyId !== undefined) return await prepareCopyRemoval(context.api, standbyId, query);
   const path = getVolumePath(name);
   return {
     effects: await fetchEffects(context, path, { ...query, action: "remove" }),

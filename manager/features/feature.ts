@@ -60,6 +60,8 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
+  /** Throws if the node must not be removed without `--force`. */
+  readonly checkNodeRemoval?: (view: View, id: NodeId) => void;
   /** Discards the work that was in progress in an older state, after `swarm restore` or `--force-new-cluster`. */
   readonly onClusterRestore?: (draft: Draft, now: Instant) => void;
   /** Returns the work that a restored cluster must suspend, because the original cluster may still be running. */

@@ -16,7 +16,9 @@ import { Host } from "../../scheduler/host.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
 import { staysDuringDrain } from "../volume/move-checks.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
+import type { CapacityHold } from "./index/held-capacity.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
+import { listFailoverHolds } from "./place/failover-capacity.ts";
 import { describeVolumeNode, getSlotsAwaitingVolumeNode, getVolumeWaitReasons } from "./place/volume-affinity.ts";
 import { buildGroup } from "./reconcile/rebalance.ts";
 
@@ -53,8 +55,13 @@ export function explainService(
  * Returns a function that lists the reasons why the scheduler would reject a node for the next task. Volumes are not
  * taken into account.
  */
-export function createPlacementCheck(view: View, service: Service): (node: Node) => readonly string[] {
+export function createPlacementCheck(
+  view: View,
+  service: Service,
+  holds: readonly CapacityHold[] = [],
+): (node: Node) => readonly string[] {
   const { requirements, clusterIndex } = getNextTaskRequirements(view, getServingService(service));
+  clusterIndex.heldCapacity.set(holds);
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
 }
 
@@ -97,12 +104,19 @@ function createNodeEvaluator(
   const isGlobal = kind === "global" || kind === "global-job";
   const waitingSlotsByNode = ignoresVolumes ? new Map<NodeId, number[]>() : getSlotsAwaitingVolumeNode(service, view);
   const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
+  const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverHolds(view);
+  clusterIndex.heldCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
     const slotsOnOtherNodes = [...waitingSlotsByNode].filter(([volumeNodeId]) => volumeNodeId !== node.id);
+    const rejections = getRejectionReasons(requirements, host);
+    const isHeld =
+      rejections.length > 0 &&
+      clusterIndex.heldCapacity.ignore(() => getRejectionReasons(requirements, host)).length === 0;
     const reasons = [
-      ...getRejectionReasons(requirements, host),
+      ...rejections,
+      ...(isHeld ? ["capacity is reserved for the failover of a service whose node is down"] : []),
       ...unlocatedVolumeReasons,
       ...slotsOnOtherNodes.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];

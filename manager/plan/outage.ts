@@ -24,7 +24,7 @@ const maxCycles = 20;
 
 /** A feature's part in the predictions of `skein node outage`. */
 export interface OutageHooks {
-  /** Returns notes about a replica that would lose its node. */
+  /** Returns notes about a replica that would lose its node. `view` is the state after the other tasks have moved. */
   readonly explainOutage?: (view: View, replica: ReplicaOnNode, now: Instant) => readonly string[];
 }
 
@@ -74,7 +74,7 @@ export function simulateOutage(
       else addToCount(outage.moves, replacement.nodeId, 1);
     }
     const notes = tasks.flatMap(({ slot }) =>
-      features.flatMap(({ explainOutage }) => explainOutage?.(view, { service, slot, nodeId }, now) ?? []),
+      features.flatMap(({ explainOutage }) => explainOutage?.(after, { service, slot, nodeId }, now) ?? []),
     );
     for (const note of notes) reasons.add(note);
     return { ...outage, reasons: [...reasons] };

@@ -102,7 +102,7 @@ export interface StandbyStatus {
   readonly ServiceName: string;
   readonly Slot: number;
   readonly Volumes: readonly string[];
-  readonly Source: { readonly NodeID: string; readonly Hostname: string };
+  readonly Source: { readonly NodeID: string; readonly Hostname: string; readonly IsRemoved?: boolean };
   /** True if the source node is down or has lost the volumes. A failover then loses the writes since the capture. */
   readonly IsSourceLost: boolean;
   /** The node that has the copy, or is receiving the first copy. Absent if no node is suitable. */
@@ -124,7 +124,9 @@ export interface StandbyStatus {
   readonly Error?: string;
   /** The reason why a failover to `Copy` would be rejected now. */
   readonly Obstacle?: string;
-  /** The copies of lost data that a recovery or `skein volume forget` has replaced. `Volume` is a Docker volume. */
+  /** Describes the old copy with the writes that the last failover lost, once its node has returned. */
+  readonly LostWrites?: string;
+  /** The copies of lost or unknown data, which a failover uses only if a user selects them. `Volume` is a Docker volume. */
   readonly KeptCopies?: readonly { readonly Hostname: string; readonly Volume: string; readonly CapturedAt: string }[];
 }
 

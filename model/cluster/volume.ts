@@ -105,6 +105,8 @@ export interface VolumeInventory {
   readonly volumes: readonly ReportedVolume[];
   /** True if the list is incomplete because the engine has more than `maxVolumesPerNode` named volumes. */
   readonly isPartial?: boolean;
+  /** The IDs of the standbys that have files on the node. */
+  readonly standbyIds?: readonly string[];
   /** Set by the leader on an empty inventory that takes the place of a report that did not arrive in time. */
   readonly isOverdue?: boolean;
 }

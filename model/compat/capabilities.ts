@@ -31,6 +31,8 @@ const flagged = {
   routeOptions: { flag: "hasRouteOptions", name: "route options" },
   stackRevisions: { flag: "hasStackRevisions", name: "stack revisions" },
   standby: { flag: "hasStandby", name: "standby copies" },
+  /** An older leader would fail such a switch, and could then delete the copy. */
+  standbySelection: { flag: "hasStandbySelection", name: "switching to a selected standby copy" },
   /** An older worker can run a one-off task, but cannot pass the end of the input to its command. */
   oneOffTasks: { flag: "hasOneOffTasks", name: "one-off tasks" },
   /** An older leader would store the follower's address as the address of a relayed node. */

@@ -21,6 +21,7 @@ import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
 import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";
 import type { MarkRequest } from "../volume/mark.ts";
 import type { MoveProgress, OutsideDataReport, VolumesQuery } from "../volume/move-protocol.ts";
+import type { StorageReport } from "../volume/standby-protocol.ts";
 import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
 import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
 import { parseClockReply, parseProbeResults } from "./doctor-message.ts";
@@ -28,6 +29,7 @@ import { parseImageStoreReport } from "./image-message.ts";
 import { parseArchivedLogs, parseDaemonLog, parseHealthOutput } from "./log-message.ts";
 import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
 import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus } from "./proxy-message.ts";
+import { parseStorageReport } from "./standby-message.ts";
 import { parseTaskTrafficReply } from "./task-traffic.ts";
 import { parseCurrentUsage, parsePastUsage } from "./usage-message.ts";
 import { type InventoryReply, parseInventoryReply, parseVolumeUsage } from "./volume-message.ts";
@@ -112,6 +114,8 @@ export const fingerprintsQuery = new NodeQuery<VolumesQuery, readonly string[]>(
 
 /** Takes the ID of a standby, and returns whether the node still has its copy. */
 export const standbyCopyQuery = new NodeQuery<string, boolean>("standby-copy", (json) => json === true);
+/** Takes an ID from `VolumeInventory.standbyIds`. */
+export const standbyStorageQuery = new NodeQuery<string, StorageReport>("standby-storage", parseStorageReport);
 
 export const backupJobQuery = new NodeQuery<JobPoll, JobReport>("backupJob", parseJobReport);
 /** Returns an empty list if the repository does not exist. Takes no lock. */

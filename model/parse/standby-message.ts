@@ -1,5 +1,12 @@
-import type { CaptureReport, InstallReport, StageReport } from "../volume/standby-protocol.ts";
-import { boundedString, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import type {
+  CaptureReport,
+  InstallReport,
+  StageReport,
+  StorageReport,
+  StoredCopy,
+} from "../volume/standby-protocol.ts";
+import { boundedString, count, flag, keepZero, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import { name as volumeName } from "./volume-message.ts";
 
 /* These functions validate the responses of nodes about standby copies. They throw BAD_REQUEST. */
 
@@ -28,4 +35,16 @@ export function parseCaptureId(json: unknown): string {
 export function parseInstallReport(json: unknown): InstallReport {
   const defaults = { capturedAt: 0, keptVolumes: [] };
   return readDocument(objectSchema<InstallReport>({ capturedAt: count, keptVolumes: list(text) }, { defaults }), json);
+}
+
+export function parseStorageReport(json: unknown): StorageReport {
+  const volume = objectSchema<StoredCopy["volumes"][number]>(
+    { name: volumeName, bytes: keepZero(count) },
+    { defaults: { name: "" } },
+  );
+  const copy = objectSchema<StoredCopy>(
+    { capturedAt: count, volumes: list(volume, 100), stack: volumeName },
+    { defaults: { capturedAt: 0, volumes: [] } },
+  );
+  return readDocument(objectSchema<StorageReport>({ copy }, { defaults: {} }), json);
 }

@@ -1,6 +1,7 @@
 import { toPrintable } from "../../base/printable.ts";
 import { maxVolumesPerNode, type ReportedVolume, type VolumeInventory, type VolumeUsage } from "../cluster/volume.ts";
 import { maxReplacedStores, type VolumeMark } from "../volume/mark.ts";
+import { maxStandbysPerNode } from "../volume/standby-protocol.ts";
 import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
@@ -21,7 +22,7 @@ export function parseVolumeUsage(json: unknown): readonly VolumeUsage[] {
 }
 
 /** A local volume's name is used as a file name, so it is limited to 255 bytes. */
-const name: Field<string> = {
+export const name: Field<string> = {
   ...text,
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
 };
@@ -45,7 +46,12 @@ const volume = objectSchema<ReportedVolume>(
 
 const emptyInventory = { storeId: "", volumes: [] };
 const inventory = objectSchema<InventoryReply["inventory"]>(
-  { storeId: name, volumes: list(volume, maxVolumesPerNode), isPartial: flag },
+  {
+    storeId: name,
+    volumes: list(volume, maxVolumesPerNode),
+    isPartial: flag,
+    standbyIds: list(name, maxStandbysPerNode),
+  },
   { defaults: emptyInventory },
 );
 

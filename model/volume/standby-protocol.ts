@@ -13,9 +13,19 @@ export const standbyOperationChannel = "standby";
 /** The source node opens this channel to the target node, and sends a `StandbyDataRequest`. */
 export const standbyDataChannel = "standby-data";
 
-/** Returns the name of the Docker volume in which each of the two nodes keeps its files. */
-export function getStorageName(id: string): string {
-  return `skein-standby-${id}`;
+export const maxStandbysPerNode = 1_000;
+
+/** A node's description of a complete copy on its disk. */
+export interface StoredCopy {
+  readonly capturedAt: Instant;
+  readonly volumes: readonly { readonly name: string; readonly bytes?: number }[];
+  /** The stack label of the volumes. */
+  readonly stack?: string;
+}
+
+/** `copy` is absent if the node has only a snapshot, an incomplete copy or no files. */
+export interface StorageReport {
+  readonly copy?: StoredCopy;
 }
 
 export type StandbyStep =
@@ -33,9 +43,9 @@ export type StandbyStep =
   | { readonly kind: "publish"; readonly captureId: string; readonly capturedAt: Instant }
   | { readonly kind: "pull"; readonly task: TaskItem }
   /** Target: turns the current generation into the service's volumes. Responds with an `InstallReport`. */
-  | ({ readonly kind: "install" } & ExistingVolumes)
+  | ({ readonly kind: "install"; readonly isInPlace?: boolean } & ExistingVolumes)
   /** Target: undoes `install`. Responds with whether the node has a complete copy again. */
-  | { readonly kind: "revert" }
+  | { readonly kind: "revert"; readonly isInPlace?: boolean }
   /** Deletes the snapshot on the source, or the generations on the target. */
   | { readonly kind: "remove" };
 

@@ -1,11 +1,13 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import { omit } from "../../base/collections.ts";
+import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
+import type { Service } from "../service/service.ts";
 
 /**
- * A copy of one replica's volumes on another node. `from`, `to` and `volumes` never change. If one of them has to
- * change, the leader retires this standby and creates another.
+ * A copy of one replica's volumes on another node. `from`, `to` and `volumes` always refer to the same hosts and
+ * data. If one of them has to change, the leader retires this standby and creates another.
  */
 export interface Standby {
   readonly id: string;
@@ -45,7 +47,15 @@ export interface Standby {
   readonly cleanedNodes?: readonly NodeId[];
   /** Set from the start of a failover until it is committed or undone. The files may be in the service's volumes. */
   readonly isInstalling?: true;
+  /** Set with `isInstalling` if the copy replaces the replica's current volumes on the same node. */
+  readonly isInPlace?: true;
 }
+
+/**
+ * The fields of a copy that a node has reported but the cluster state lacks, for example after a state restore. No service
+ * or node has an empty ID, so that no version of Skein uses such a copy unless a user selects it.
+ */
+export const unknownOrigin = { serviceId: asId<"service">(""), slot: 0, from: asId<"node">("") } as const;
 
 export type CompleteStandby = Standby & Required<Pick<Standby, "to" | "capturedAt">>;
 
@@ -62,19 +72,47 @@ export interface Failover {
   readonly error?: string;
   /** The volumes in which `to` keeps its old copy from an earlier failover. */
   readonly keptVolumes?: readonly string[];
+  /** Set if a user has selected the copy. It then replaces the replica's data even if that data is available. */
+  readonly replacesData?: true;
 }
 
 /** Returns the replica's standbys that have a complete copy, newest copy first. */
-export function listCompleteStandbys(
-  view: Pick<View, "standbys">,
-  serviceId: ServiceId,
-  slot: number,
+export function listCompleteStandbys(view: View, serviceId: ServiceId, slot: number): readonly CompleteStandby[] {
+  return listStandbyCopies(view).filter((standby) => standby.serviceId === serviceId && standby.slot === slot);
+}
+
+/** Returns the copies of exactly these volumes whose service is unknown or was removed, newest copy first. */
+export function listUnownedStandbys(
+  view: View,
+  names: readonly string[],
+  stack: string | undefined,
 ): readonly CompleteStandby[] {
+  return listStandbyCopies(view).filter(
+    (standby) =>
+      findService(view, standby) === undefined &&
+      (standby.stack ?? stack) === stack &&
+      standby.volumes.join() === names.toSorted().join(),
+  );
+}
+
+/** Returns all complete copies on the cluster's nodes, newest copy first. */
+export function listStandbyCopies(view: View): readonly CompleteStandby[] {
+  return [...view.standbys()]
+    .filter(isComplete)
+    .filter(({ isMissing, to }) => isMissing !== true && view.node(to) !== undefined)
+    .sort((left, right) => right.capturedAt - left.capturedAt);
+}
+
+export function findService(view: View, { serviceId }: Standby): Service | undefined {
+  const service = view.service(serviceId);
+  return service?.removedAt === undefined ? service : undefined;
+}
+
+/** Returns the replica's standbys after a restore: their copies have the replaced data, and their refresh is due. */
+export function outdateStandbys(view: View, serviceId: ServiceId, slot: number, now: Instant): readonly Standby[] {
   return [...view.standbys()]
     .filter((standby) => standby.serviceId === serviceId && standby.slot === slot)
-    .filter(isComplete)
-    .filter(({ isMissing }) => isMissing !== true)
-    .sort((left, right) => right.capturedAt - left.capturedAt);
+    .map((standby) => ({ ...omit(standby, ["attemptedAt", "pauseDebtMs"]), restoredAt: now }));
 }
 
 export function isComplete(standby: Standby): standby is CompleteStandby {

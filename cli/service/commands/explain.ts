@@ -47,7 +47,7 @@ export const explain = command({
     if (isTable && response.Standbys !== undefined) {
       terminal.printLine("Standby copies:");
       for (const status of response.Standbys)
-        for (const text of [describeStandby(status), ...describeKeptCopies(status)])
+        for (const text of [describeStandby(status), describeKeptCopies(status), status.LostWrites ?? []].flat())
           terminal.printLine(escapeLine(`  ${status.ServiceName}.${status.Slot}: ${text}`));
       terminal.printLine("");
     }

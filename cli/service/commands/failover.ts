@@ -1,13 +1,21 @@
+import { parseStorageName } from "../../../base/standby-storage.ts";
 import { CliError } from "../../../client/error.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
-import { describeFailover, describeKeptCopies, startFailover } from "../../../client/standby.ts";
+import {
+  describeFailover,
+  describeKeptCopies,
+  describeSelection,
+  formatSource,
+  startFailover,
+} from "../../../client/standby.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
 import type { Node, Service } from "../../../model/api/responses.ts";
-import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-responses.ts";
+import type { ServiceFailover, StandbyStatus, VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { type Context, command } from "../../command.ts";
-import { confirm } from "../../confirm.ts";
+import { confirmDataLoss } from "../../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../flag.ts";
+import { fetchStandbyCopies } from "../../volume/standby-copies.ts";
 import { reportMove } from "./move.ts";
 
 const flags = {
@@ -15,7 +23,7 @@ const flags = {
   quiet: boolFlag("Suppress progress output", "q"),
   yes: boolFlag("Accept the loss of recent writes without a prompt", "y"),
 };
-type Options = FlagValues<typeof flags>;
+type Options = FlagValues<typeof flags> & { readonly copyId?: string };
 
 export const failover = command({
   usage: "service failover [OPTIONS] SERVICE",
@@ -23,25 +31,39 @@ export const failover = command({
   about:
     "Start the service on the node that has its standby copy (see the label skein.standby). If the service's node is " +
     "available, this is a move, and nothing is lost. If that node is down, the command shows the age of the copy and " +
-    "prompts for confirmation, because all later writes are lost.",
+    "prompts for confirmation, because all later writes are lost. With --copy, the service switches to that copy " +
+    "even if its current data is available, and that data is kept.",
   examples: [
     ["skein service failover db", "Switch db to its standby copy"],
     ["skein service failover --dry-run db", "Show how much data a failover would lose"],
   ],
   next: "run 'skein volume ls' to list the old copy and the new standby copy",
-  flags: { ...flags, slot: stringFlag("The replica to switch, if the service has several replicas") },
+  flags: {
+    ...flags,
+    copy: stringFlag("The ID or volume name of a kept copy to use (see 'skein volume ls')"),
+    slot: stringFlag("The replica to switch, if the service has several replicas"),
+  },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
-    const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { service: name, check: "true" });
+    const copyId = values.copy === undefined ? undefined : await resolveCopy(context, values.copy);
+    const query = { service: name, check: "true", ...(copyId !== undefined && { copy: copyId, slot: values.slot }) };
+    const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", query);
     const selected = all.filter(({ Slot }) => values.slot === undefined || `${Slot}` === values.slot);
     const subject = values.slot === undefined ? `service ${name}` : `replica ${values.slot} of service ${name}`;
     if (selected.length === 0)
       throw new CliError(escapeLine(`${subject} has no standby copy (see the label skein.standby)`));
     if (selected.length > 1)
       throw new CliError(`service ${name} has several replicas: specify the replica with --slot`);
-    return await failOver(context, selected, values);
+    return await failOver(context, selected, { ...values, ...(copyId !== undefined && { copyId }) });
   },
 });
+
+/** This request also fails on an older manager, which would ignore the selection and use another copy. */
+async function resolveCopy({ api }: Context, text: string): Promise<string> {
+  const id = parseStorageName(text) ?? text;
+  if ((await fetchStandbyCopies(api)).some(({ ID }) => ID === id)) return id;
+  throw new CliError(escapeLine(`--copy: standby copy "${text}" not found: list the copies with "skein volume ls"`));
+}
 
 export const nodeFailover = command({
   usage: "node failover [OPTIONS] NODE",
@@ -62,19 +84,41 @@ export const nodeFailover = command({
     // Compare the names first, because the node may have been removed from the cluster.
     const isNamed = all.some(({ Source }) => Source.Hostname === name);
     const id = isNamed ? undefined : (await api.get<Node>(`/nodes/${encodeURIComponent(name)}`)).ID;
-    const selected = all.filter(({ Source }) => (isNamed ? Source.Hostname === name : Source.NodeID === id));
+    const matches = all.filter(({ Source }) => (isNamed ? Source.Hostname === name : Source.NodeID === id));
+    // A replacement may have the hostname of the failed node.
+    const nodeId = (matches.find(({ IsSourceLost }) => IsSourceLost) ?? matches[0])?.Source.NodeID ?? id;
+    const selected = matches.filter(({ Source }) => Source.NodeID === nodeId);
+    await reportRemainingVolumes(context, nodeId, selected);
     if (selected.length === 0) throw new CliError(escapeLine(`no service on node ${name} has a standby copy`));
     return await failOver(context, selected, values);
   },
 });
 
+/** Warns about the node's volumes that services use and that no failover covers. */
+async function reportRemainingVolumes(
+  { api, terminal }: Context,
+  nodeId: string | undefined,
+  replicas: readonly StandbyStatus[],
+): Promise<void> {
+  const covered = new Set(replicas.flatMap(({ Volumes }) => Volumes));
+  for (const copy of await api.get<readonly VolumeCopy[]>("/skein/v1/volumes")) {
+    const { Name, NodeID, Hostname, Content, Stale, Services } = copy;
+    if (NodeID !== nodeId || covered.has(Name) || Content !== "data" || Stale || Services.length === 0) continue;
+    const text = `${Services.join(", ")} stays on ${Hostname}, because volume ${Name} has no standby copy: see "skein service ps --no-trunc ${Services.join(" ")}"`;
+    terminal.warn(`Warning: ${escapeLine(text)}\n`);
+  }
+}
+
 async function failOver(context: Context, replicas: readonly StandbyStatus[], options: Options): Promise<number> {
   const { terminal } = context;
+  const { copyId } = options;
+  const describe = copyId === undefined ? describeFailover : describeSelection;
   const usable = replicas.filter(({ Copy, Obstacle }) => Copy !== undefined && Obstacle === undefined);
   for (const status of replicas) {
     const isUsable = usable.includes(status);
-    (isUsable ? terminal.print : terminal.warn)(`${escapeLine(describeFailover(status))}\n`);
-    for (const text of describeKeptCopies(status)) terminal.warn(`Warning: ${escapeLine(text)}\n`);
+    (isUsable ? terminal.print : terminal.warn)(`${escapeLine(describe(status))}\n`);
+    if (copyId === undefined)
+      for (const text of describeKeptCopies(status)) terminal.warn(`Warning: ${escapeLine(text)}\n`);
     if (isUsable && status.Error !== undefined)
       terminal.warn(
         `Warning: ${escapeLine(`the standby copy of ${status.ServiceName} has a problem: ${status.Error}`)}\n`,
@@ -84,18 +128,18 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
   // Only a dry run fails because of a task error. The user may have fixed its cause since the last refresh.
   if (options["dry-run"] === true) return exitCode || Number(usable.some(({ Copy }) => Copy?.TaskError !== undefined));
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);
-  if (lost !== undefined && options.yes !== true) {
-    if (!terminal.isInteractive || !process.stdin.isTTY)
-      throw new CliError("the failover would lose the most recent writes: add --yes to accept that");
-    terminal.printLine(escapeLine(`Make sure that ${lost.Source.Hostname} is off, or that no client can reach it.`));
-    if (!(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
+  if (lost !== undefined)
+    terminal.printLine(escapeLine(`Make sure that ${formatSource(lost)} is off, or that no client can reach it.`));
+  if (lost !== undefined || (copyId !== undefined && usable.length > 0)) {
+    const unattendedError = "the failover would lose the most recent writes: add --yes to accept that";
+    await confirmDataLoss(context, { yes: options.yes, unattendedError });
   }
   // Switch all replicas before waiting for any task, because one service may need another service to start.
   const switched = new Map<string, Service>();
   for (const status of usable) {
     try {
       const service = await context.api.get<Service>(`/services/${status.ServiceID}`);
-      if ((await startFailover(context.api, status)).Kind === "move")
+      if ((await startFailover(context.api, status, copyId)).Kind === "move")
         await reportMove(context, service, { quiet: options.quiet, isOnce: false, waitsForTask: false });
       else {
         await reportFailover(context, service, options);

@@ -38,6 +38,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/routes   GET /skein/v1/routes/inspect   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
     GET /skein/v1/services/{}/move                 GET /skein/v1/services/{}/operations
     GET /skein/v1/services/{}/failover             GET /skein/v1/standbys
+    GET /skein/v1/standby-copies
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
   deploy: `
     POST /auth                      GET /distribution/{}/json
@@ -87,6 +88,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  POST /skein/v1/volumes/{}/preview  DELETE /skein/v1/volumes/{}
+    DELETE /skein/v1/standby-copies/{}
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };
 

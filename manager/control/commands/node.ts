@@ -57,6 +57,7 @@ export const nodeCommands = {
     audit: { table: "node", action: "node rm" },
     apply: (draft, command, context) => {
       rejectRemovalWithData(draft, command, context);
+      if (!command.force) for (const { checkNodeRemoval } of context.features) checkNodeRemoval?.(draft, command.id);
       return removeNode(draft, command, context);
     },
   },

@@ -1,8 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
 import { done } from "../../control/check.ts";
@@ -18,8 +21,10 @@ import {
   type StartFailover,
   startFailover,
 } from "./failover.ts";
-import { listStandbyChanges } from "./placement.ts";
+import { removeStandbyCopy } from "./kept-copies.ts";
+import { listStandbyChanges, maxTargetFailures } from "./placement.ts";
 import { getNodeName } from "./replica.ts";
+import { applyCopyReport, type CopyReport } from "./reports.ts";
 
 export interface RefreshResult {
   readonly attemptedAt: Instant;
@@ -34,6 +39,7 @@ export interface RefreshResult {
 
 type StandbyEvent =
   | ({ readonly kind: "refreshed"; readonly targetFailures: number } & RefreshResult)
+  | { readonly kind: "taskChecked"; readonly taskError?: string; readonly isTargetFailure: boolean }
   | { readonly kind: "reverted"; readonly hasCopy: boolean }
   /** `capturedAt` is the standby's capture time from before the check. */
   | { readonly kind: "checked"; readonly hasCopy: boolean; readonly capturedAt: Instant }
@@ -42,6 +48,8 @@ type StandbyEvent =
 type StandbyCommand =
   | StartFailover
   | EndFailover
+  | ({ readonly kind: "reportStandbyCopy" } & CopyReport)
+  | { readonly kind: "removeStandbyCopy"; readonly id: string }
   /** Creates, retires and drops standbys as the cluster state requires. */
   | { readonly kind: "planStandbys" }
   | { readonly kind: "noteStandby"; readonly standbyId: string; readonly event: StandbyEvent };
@@ -76,6 +84,21 @@ export const commands: CommandTable<StandbyCommand> = {
     },
     apply: startFailover,
   },
+  removeStandbyCopy: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/standby-copies/:id",
+        role: "admin",
+        parse: (call) => ({ id: getIdParameter(call) }),
+        respond: respondNoContent,
+      },
+    ],
+    access: "admin",
+    audit: { table: "standby", action: "volume rm", getSubject: ({ id }) => getStorageName(id) },
+    apply: removeStandbyCopy,
+  },
+  reportStandbyCopy: { access: "admin", audit: "none", apply: reportStandbyCopy },
   endFailover: { access: "admin", audit: "none", apply: endFailover },
   planStandbys: { access: "admin", audit: "none", apply: planStandbys },
   noteStandby: { access: "admin", audit: "none", apply: noteStandby },
@@ -87,6 +110,12 @@ function planStandbys(draft: Draft, _: unknown, context: Context): CommandResult
     else if (kind === "update") draft.put("standby", standby);
     else draft.drop("standby", standby.id);
   }
+  return done;
+}
+
+function reportStandbyCopy(draft: Draft, report: CopyReport, { now }: Context): CommandResult {
+  const standby = applyCopyReport(draft, report, now);
+  if (standby !== undefined) draft.put("standby", standby);
   return done;
 }
 
@@ -104,6 +133,13 @@ function noteStandby(
   } else if (event.kind === "checked") {
     if (standby.capturedAt === event.capturedAt)
       draft.put("standby", event.hasCopy ? omit(standby, ["isMissing"]) : { ...standby, isMissing: true });
+  } else if (event.kind === "taskChecked") {
+    const { taskError, isTargetFailure } = event;
+    // A count above the limit would only cause a Raft entry for each check.
+    const targetFailures = isTargetFailure ? Math.min(maxTargetFailures, (standby.targetFailures ?? 0) + 1) : 0;
+    const errors = taskError !== undefined && { error: taskError, taskError };
+    const checked = { ...omit(standby, ["error", "taskError"]), ...errors, targetFailures };
+    if (!isSame(checked, standby)) draft.put("standby", checked);
   } else if (standby.retiredAt === undefined) {
     const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
     const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing"]);

@@ -1,25 +1,33 @@
+import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import type { ServiceId } from "../../../base/id.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { describeMissingCapability, lacksCapability } from "../../../model/compat/capabilities.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
-import type { CompleteStandby, Failover, Standby } from "../../../model/volume/standby.ts";
+import { type Failover, outdateStandbys, type Standby } from "../../../model/volume/standby.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import { abandonReleaseTasks, recoverReplica } from "../../operations/recovery.ts";
-import { isNodeLost } from "../../operations/replica.ts";
+import { findTasksUsingVolumes, hasReplicaStopped, isNodeLost } from "../../operations/replica.ts";
+import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
 import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
-import { reserveVolumes } from "../../operations/volume-switch.ts";
+import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
+import { findSharingProblem } from "../../volume/sharing-services.ts";
+import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import {
   createFailoverError,
+  type FailoverPlan,
   findSource,
   findStandbyNodeProblem,
   getNodeName,
@@ -32,6 +40,9 @@ import {
 /*
  * A failover without the source has three steps. The first entry reserves the volume names and holds the slot. The
  * standby's node then installs its copy. The second entry switches the replica, and abandons the source.
+ *
+ * A selected copy may replace available data, so the node installs it only after the task has stopped. If that data is
+ * on the copy's own node, nothing is reserved, and the slot stays held until the switch is committed or undone.
  */
 
 export interface StartFailover {
@@ -40,6 +51,8 @@ export interface StartFailover {
   readonly slot: number;
   /** The copy whose age the user has accepted. */
   readonly standbyId: string;
+  /** See `Failover`. */
+  readonly replacesData?: boolean;
 }
 
 export interface EndFailover {
@@ -51,37 +64,77 @@ export interface EndFailover {
 
 export function startFailover(draft: Draft, command: StartFailover, { now }: Context): CommandResult {
   const service = requireRow(draft, "service", command.id);
-  const { source, standby } = requireFailoverCopy(draft, service, command.slot);
+  const plan = requireFailoverCopy(draft, service, command.slot, command.replacesData ? command.standbyId : undefined);
+  const { source, standby, replacesData } = plan;
   const problem =
     standby.id === command.standbyId
-      ? findStartProblem(draft, service, source, standby)
+      ? findStartProblem(draft, service, plan)
       : "another standby copy would now be used: check its age, and retry";
   if (problem !== undefined) throw createFailoverError(service, problem);
   const { slot, from } = source;
   const { id, to, capturedAt } = standby;
   abandonReleaseTasks(draft, { service: getServingService(service), slot }, now);
   holdSlot(draft, service.id, { owner: id, slot, reason: "a failover" });
-  reserveVolumes(draft, { ...source, id, to }, now);
-  draft.put("standby", { ...standby, isInstalling: true });
-  setFailover(draft, service.id, { standbyId: id, slot, from, to, state: "installing", startedAt: now, capturedAt });
+  if (from !== to) reserveVolumes(draft, { ...source, id, to }, now);
+  else if (locateSlotData(draft, service, slot) === to) {
+    // A chosen copy keeps the replica on its node after a failure, even if the node has last reported the copy as absent.
+    const names = source.volumes.filter((name) => draft.volume(volumeId(to, name))?.content === "data");
+    switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
+  }
+  const stack = service.spec.Labels[stackLabel];
+  const owner = { serviceId: service.id, slot, ...(stack !== undefined && { stack }) };
+  draft.put("standby", { ...standby, ...owner, isInstalling: true, ...(from === to && { isInPlace: true }) });
+  const failover = { standbyId: id, slot, from, to, startedAt: now, capturedAt, ...(replacesData && { replacesData }) };
+  setFailover(draft, service.id, { ...failover, state: "installing" });
   return { warnings: [] };
 }
 
-export function findStartProblem(
-  view: View,
-  service: Service,
-  source: Source,
-  standby: CompleteStandby,
-): string | undefined {
+export function findStartProblem(view: View, service: Service, plan: FailoverPlan): string | undefined {
+  const { source, standby, replacesData } = plan;
   const blocker = findBlocker(view, service, { kind: "recover", slot: source.slot });
   if (blocker !== undefined) return describeConflict(blocker);
   if (service.failover?.state === "installing") return "another failover of the service is in progress: wait for it";
-  if (!isSourceLost(view, source)) return `node ${getNodeName(view, source.from)} is available again: retry`;
-  const problem = findStandbyNodeProblem(view, service, source, standby.to);
+  if (!replacesData && !isSourceLost(view, source))
+    return `node ${getNodeName(view, source.from)} is available again: retry`;
+  const isInPlace = source.from === standby.to;
+  const problem =
+    (replacesData && findReplacementProblem(view, service, source, standby.to)) ??
+    (isInPlace ? undefined : findStandbyNodeProblem(view, service, source, standby.to));
   if (problem !== undefined) return problem;
   if (standby.isInstalling === true) return "the previous failover is still being undone: retry later";
-  return findPlacementProblem(view, service, standby.to);
+  // The next task takes over the resources of a task on the same node.
+  const hasTask = isInPlace && findTasksUsingVolumes(view, standby.to, source.volumes).length > 0;
+  return hasTask ? undefined : findPlacementProblem(view, service, standby.to);
 }
+
+/** Returns the reason why a selected copy must not replace the source's data. */
+function findReplacementProblem(view: View, service: Service, source: Source, to: NodeId): string | undefined {
+  const { slot, from, volumes } = source;
+  const older = [...view.nodes()].find(
+    (node) => (node.manager !== undefined || node.id === to) && lacksCapability(node, "standbySelection"),
+  );
+  if (older !== undefined) return `${getNodeName(view, older.id)}: ${describeMissingCapability("standbySelection")}`;
+  if (isNodeLost(view, to)) return `node ${getNodeName(view, to)} is down`;
+  if (isNodeLost(view, from)) return undefined;
+  const subject = `volume ${volumes.join(", ")} on ${getNodeName(view, from)}`;
+  const copies = volumes.flatMap((name) => view.volume(volumeId(from, name)) ?? []);
+  if (copies.some((copy) => getReservation(copy) !== undefined)) return `${subject} is reserved by a move: retry later`;
+  const replicas = copies.flatMap((copy) => listReplicasOnCopy(view, copy));
+  if (replicas.some((other) => other.service.id === service.id && other.slot !== slot))
+    return `${subject} has the data of another replica: move that replica first`;
+  if (findTasksUsingVolumes(view, from, volumes).some(({ serviceId }) => serviceId !== service.id))
+    return `${subject} is also used by another service: find it with "skein volume ls", and stop it first`;
+  return from === to ? undefined : findSharingProblem(view, service, { ...source, to });
+}
+
+/** Whether a task can still write to the data that a selected copy replaces. */
+export function isStopping(view: View, standby: Standby, { slot, from, replacesData }: Failover): boolean {
+  const service = view.service(standby.serviceId);
+  if (replacesData !== true || service === undefined || isNodeLost(view, from)) return false;
+  return !hasReplicaStopped(view, { service: getServingService(service), slot }, from);
+}
+
+const stopTimeoutMs = 10 * 60_000;
 
 /** Returns the failover that is installing this copy. */
 export function findRunningFailover(view: View, { id, serviceId }: Standby): Failover | undefined {
@@ -90,14 +143,26 @@ export function findRunningFailover(view: View, { id, serviceId }: Standby): Fai
 }
 
 /** Returns the reason why a running failover must not be committed. */
-export function findFailoverProblem(view: View, standby: Standby, { slot, from, to }: Failover): string | undefined {
+export function findFailoverProblem(
+  view: View,
+  standby: Standby,
+  failover: Failover,
+  now: Instant,
+): string | undefined {
+  const { slot, from, to, replacesData } = failover;
   const service = view.service(standby.serviceId);
   if (service === undefined || service.removedAt !== undefined) return "the service was removed";
   if (isNodeLost(view, to)) return `node ${getNodeName(view, to)} is down`;
-  const source = findSource(view, service, slot);
+  if (isStopping(view, standby, failover) && now - failover.startedAt >= stopTimeoutMs)
+    return `the task on ${getNodeName(view, from)} did not stop within ${formatWaitTime(stopTimeoutMs)}`;
+  // During a switch in place, the node may report the volumes as deleted or empty.
+  const source =
+    from === to ? { slot, from, volumes: getSlotVolumes(view, service, slot, to) } : findSource(view, service, slot);
   if (source?.from !== from || !hasSameVolumes(source, standby)) return "the replica's volumes have changed";
+  const problem = replacesData && findReplacementProblem(view, service, source, to);
+  if (problem !== undefined || from === to) return problem;
   // After a leader change, the state of a node is unknown until the node connects or times out.
-  if (!isSourceLost(view, source) && view.node(from)?.status.state === "ready")
+  if (!replacesData && !isSourceLost(view, source) && view.node(from)?.status.state === "ready")
     return `node ${getNodeName(view, from)} is available again, so the replica keeps its data there`;
   return findTargetProblem(view, service, { ...source, to }, standby.id);
 }
@@ -108,15 +173,17 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
   if (standby === undefined || failover === undefined) return done;
   const { serviceId, volumes: names } = standby;
   const { slot, from, to } = failover;
-  const error = "error" in outcome ? outcome.error : findFailoverProblem(draft, standby, failover);
+  const error = "error" in outcome ? outcome.error : findFailoverProblem(draft, standby, failover, now);
   if (error !== undefined) setFailover(draft, serviceId, { ...failover, state: "failed", endedAt: now, error });
   else {
     const service = getServingService(requireRow(draft, "service", serviceId));
     recoverReplica(draft, { service, slot }, { names, to, abandoned: [from], now });
-    draft.put("standby", { ...omit(standby, ["capturedAt", "isInstalling"]), retiredAt: now });
+    if (failover.replacesData)
+      for (const other of outdateStandbys(draft, serviceId, slot, now)) draft.put("standby", other);
+    draft.put("standby", { ...omit(standby, ["capturedAt", "isInstalling", "isInPlace"]), retiredAt: now });
     setFailover(draft, serviceId, { ...failover, ...outcome, state: "completed", endedAt: now });
   }
-  releaseSlots(draft, serviceId, standbyId);
+  if (error === undefined || from !== to) releaseSlots(draft, serviceId, standbyId);
   return done;
 }
 
@@ -125,7 +192,8 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
  * node could not take the files back, they stay in the service's volumes as an old copy.
  */
 export function noteRevert(draft: Draft, standby: Standby, hasCopy: boolean, { now }: Context): void {
-  const reverted = omit(standby, ["isInstalling"]);
+  if (standby.isInPlace === true) releaseSlots(draft, standby.serviceId, standby.id);
+  const reverted = omit(standby, ["isInstalling", "isInPlace"]);
   draft.put("standby", hasCopy ? reverted : { ...omit(reverted, ["capturedAt"]), retiredAt: now });
   if (hasCopy || standby.to === undefined) return;
   for (const name of standby.volumes) {

@@ -1,6 +1,7 @@
 import type { Feature } from "../feature.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { standbyRoutes } from "./api/routes.ts";
+import { findLostWriteProblems } from "./lost-writes.ts";
 import { findStandbyProblems, listFailoverSlots } from "./status.ts";
 
 /** Keeps a recent copy of each replica's volumes on another node, and switches to that copy on request. */
@@ -11,7 +12,10 @@ export const standby: Feature = {
     const Standbys = describeStandbys(view, service, now);
     return Standbys.length === 0 ? {} : { Standbys };
   },
-  findServiceProblems: findStandbyProblems,
+  findServiceProblems: (view, service, now) => [
+    ...findStandbyProblems(view, service, now),
+    ...findLostWriteProblems(view, service, now),
+  ],
   listReportedSlots: listFailoverSlots,
   loadMetrics: () => import("./api/metrics.ts"),
 };

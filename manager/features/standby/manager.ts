@@ -5,7 +5,9 @@ import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { requireStandbyManagers } from "./compat/requirements.ts";
 import { createStandbyController } from "./io/standby-controller.ts";
+import { rejectRemovalWithCopy } from "./kept-copies.ts";
 import { explainOutage } from "./outage.ts";
+import { listSpecWarnings } from "./spec-warnings.ts";
 
 /** Only the source of a standby that is being refreshed may send data, and only that standby's volumes to its target. */
 const authorizeData: ChannelAuthorizer = (view, { from, to, body }) => {
@@ -20,10 +22,10 @@ export const managerFeature: ManagerFeature = {
   createControllers: (port) => [createStandbyController(port)],
   channels: { [standbyDataChannel]: authorizeData },
   explainOutage,
+  checkNodeRemoval: rejectRemovalWithCopy,
   checkService: (draft, spec, { service }) => {
-    if (getStandbyPolicy(spec) === undefined) return [];
-    if (service === undefined || getStandbyPolicy(service.spec) === undefined) requireStandbyManagers(draft);
-    const activeNodes = [...draft.nodes()].filter((node) => node.spec.Availability === "active");
-    return activeNodes.length > 1 ? [] : [`service ${spec.Name} needs a second active node for its standby copy`];
+    const wasEnabled = service !== undefined && getStandbyPolicy(service.spec) !== undefined;
+    if (getStandbyPolicy(spec) !== undefined && !wasEnabled) requireStandbyManagers(draft);
+    return listSpecWarnings(draft, spec, service?.id);
   },
 };

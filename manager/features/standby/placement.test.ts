@@ -8,46 +8,11 @@ import type { LeaderPort } from "../../io/controller/controller.ts";
 import { chooseMoveTarget, getNextAttempt } from "../../plan/drain-moves.ts";
 import { describeSupersededCopy } from "../../plan/place/superseded-copies.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { dayMs, minuteMs, Simulation } from "../backups/control/test/simulation.ts";
+import { dayMs, minuteMs } from "../backups/control/test/simulation.ts";
 import { describeNewerCopies } from "../backups/restore-plan.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { planStandbyJobs } from "./io/planner.ts";
-import { listStandbyChanges } from "./placement.ts";
-
-/** The service db runs on w1. The nodes m1 and w2 can store its standby copy, unless they are listed as older. */
-function createCluster(olderNodes: readonly string[] = []) {
-  const cluster = new Simulation();
-  for (const { id, description } of [...cluster.state.nodes()]) {
-    const described = { ...assertPresent(description, "the description"), hasStandby: !olderNodes.includes(id) };
-    cluster.leader.observe({ kind: "nodeStatus", nodeId: id, state: "ready", message: "", description: described });
-  }
-  const rows = () => [...cluster.state.standbys()];
-  const plan = (): void => {
-    cluster.settle();
-    for (let round = 0; listStandbyChanges(cluster.state, cluster.leader.now).length > 0; round += 1) {
-      expect(round).toBeLessThan(10);
-      cluster.run({ kind: "planStandbys" });
-    }
-  };
-  const active = () =>
-    assertPresent(
-      rows().find(({ retiredAt }) => retiredAt === undefined),
-      "the active standby",
-    );
-  const refresh = (result: object = { capturedAt: cluster.leader.now }): void => {
-    const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0, ...result } as const;
-    cluster.run({ kind: "noteStandby", standbyId: active().id, event });
-    plan();
-  };
-  const copies = () => rows().flatMap(({ to, capturedAt }) => (capturedAt === undefined ? [] : [to]));
-  const problems = () => findProblems(cluster.state, cluster.leader.now).filter(({ id }) => id.startsWith("standby/"));
-  const start = (standbyId: string) =>
-    cluster.run({ kind: "startFailover", id: cluster.service.id, slot: 1, standbyId });
-  const end = (standbyId: string) => cluster.run({ kind: "endFailover", standbyId, outcome: { capturedAt: 1 } });
-  cluster.deploy("skein.standby=1m");
-  plan();
-  return Object.assign(cluster, { plan, active, refresh, copies, problems, start, end });
-}
+import { createCluster } from "./test/cluster.ts";
 
 test("creates a new standby on a third node after a failover", () => {
   const cluster = createCluster();

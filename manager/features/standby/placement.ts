@@ -12,7 +12,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { getOldCopy, getReservation } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
-import { isComplete, type Standby } from "../../../model/volume/standby.ts";
+import { findService, isComplete, type Standby, unknownOrigin } from "../../../model/volume/standby.ts";
 import { listSlots } from "../../operations/slots.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
 import type { IndexedView } from "../../store/reads.ts";
@@ -27,6 +27,7 @@ import {
   isSourceLost,
   type Source,
 } from "./replica.ts";
+import { findRejoinedSource } from "./reports.ts";
 
 /* Decides which standbys must exist, on which nodes, and when a copy may be deleted. */
 
@@ -37,12 +38,17 @@ type StandbyChange =
 
 /** A reboot of the standby's node is not worth a full copy to another node. */
 const downGraceMs = 5 * 60_000;
-const maxTargetFailures = 3;
+export const maxTargetFailures = 3;
 /** How long a copy that no replica uses is kept if it may be the only copy of its data. */
 const lastCopyRetentionMs = 7 * 24 * 3_600_000;
 
 /** Returns the next changes. Each standby is changed at most once, so the changes may lead to further changes. */
 export function listStandbyChanges(view: IndexedView, now: Instant): readonly StandbyChange[] {
+  const rejoined = [...view.standbys()].flatMap((standby): StandbyChange[] => {
+    const from = standby.isInstalling ? undefined : findRejoinedSource(view, standby);
+    return from === undefined ? [] : [{ kind: "update", standby: { ...standby, from } }];
+  });
+  if (rejoined.length > 0) return rejoined;
   const placements = view
     .find("service", "trait", "standby")
     .flatMap((service) => listSlots(view, service).flatMap((slot) => placeStandby(view, service, slot, now)));
@@ -139,11 +145,17 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
     getStandbyPolicy(service.spec) !== undefined &&
     listSlots(view, service).includes(standby.slot);
   if (retiredAt === undefined) return isWanted ? [] : [{ kind: "update", standby: { ...standby, ...retire(now) } }];
-  if (isComplete(standby)) {
-    const isExpired = now - retiredAt >= lastCopyRetentionMs;
-    const isNeeded = view.node(standby.to) !== undefined && isCopyNeeded(view, standby, { isWanted, isExpired });
-    return isNeeded ? [] : [{ kind: "update", standby: omit(standby, ["capturedAt"]) }];
-  }
+  const isExpired = now - retiredAt >= lastCopyRetentionMs;
+  const isOnRemovedNode = to !== undefined && view.node(to) === undefined;
+  // A copy of unknown origin never expires, because no other copy is known to have its data. Its node reports it again.
+  if (from === unknownOrigin.from && isComplete(standby))
+    return isOnRemovedNode || standby.isMissing === true ? [{ kind: "drop", standby }] : [];
+  if (isComplete(standby))
+    return isCopyNeeded(view, standby, { isWanted, isExpired })
+      ? []
+      : [{ kind: "update", standby: omit(standby, ["capturedAt"]) }];
+  // The row identifies the files if the host rejoins.
+  if (isOnRemovedNode && !cleanedNodes.includes(to) && !isExpired) return [];
   const isClean = (id: NodeId | undefined): boolean =>
     id === undefined || cleanedNodes.includes(id) || view.node(id) === undefined;
   return to === undefined || (isClean(from) && isClean(to)) ? [{ kind: "drop", standby }] : [];
@@ -162,7 +174,11 @@ function isCopyNeeded(
     const hasSuccessor = successor?.capturedAt !== undefined && successor.isMissing !== true;
     if (isWanted && !hasSuccessor && standby.to !== source.from) return true;
   }
-  // The original may have been lost without a replacement, for example if a user has started over with empty volumes.
+  return !isExpired && mayBeLastCopy(view, standby);
+}
+
+/** The original may have been lost without a replacement, for example if a user has started over with empty volumes. */
+export function mayBeLastCopy(view: View, standby: Standby): boolean {
   const isAccountedFor = (name: string): boolean => {
     const copy = view.volume(volumeId(standby.from, name));
     // Only a move gives an old copy an expiry time. A recovery replaces the data with a backup, which may be older.
@@ -170,10 +186,5 @@ function isCopyNeeded(
       copy !== undefined && (getOldCopy(copy)?.expiry !== undefined || getAvailability(view, copy) === "available")
     );
   };
-  return !isExpired && !standby.volumes.every(isAccountedFor);
-}
-
-export function findService(view: View, { serviceId }: Standby): Service | undefined {
-  const service = view.service(serviceId);
-  return service?.removedAt === undefined ? service : undefined;
+  return !standby.volumes.every(isAccountedFor);
 }

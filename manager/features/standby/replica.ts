@@ -1,14 +1,22 @@
-import { precondition, type SkeinError } from "../../../base/error.ts";
+import { precondition, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { describeMissingCapability, hasCapability } from "../../../model/compat/capabilities.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getOldCopy, isSuperseded, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
-import { type CompleteStandby, isComplete, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
-import { getStorageName } from "../../../model/volume/standby-protocol.ts";
+import {
+  type CompleteStandby,
+  isComplete,
+  listCompleteStandbys,
+  listStandbyCopies,
+  listUnownedStandbys,
+  type Standby,
+} from "../../../model/volume/standby.ts";
 import { findLastNode, isNodeLost } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -71,15 +79,25 @@ export function findChangedVolumesProblem(view: View, service: Service, source: 
   return `${state}: ${formatVolumeRollbackHint(service.spec.Name)}, and then fail over`;
 }
 
-/** Returns a message if a copy of the replica has been deleted on its node. */
-export function describeMissingCopy(view: View, { id }: Service, { slot }: Source): string | undefined {
-  const standby = [...view.standbys()]
+/** Returns a message if a copy of the replica has been deleted on its node, or is needed and on a removed node. */
+export function describeMissingCopy(view: View, { id }: Service, source: Source): string | undefined {
+  const copies = [...view.standbys()]
     .filter(isComplete)
-    .find((row) => row.serviceId === id && row.slot === slot && row.isMissing === true);
-  return (
-    standby &&
-    `volume ${getStorageName(standby.id)} with the standby copy was deleted on ${getNodeName(view, standby.to)}`
-  );
+    .filter((row) => row.serviceId === id && row.slot === source.slot);
+  const deleted = copies.find(({ isMissing }) => isMissing === true);
+  if (deleted !== undefined)
+    return `volume ${getStorageName(deleted.id)} with the standby copy was deleted on ${getNodeName(view, deleted.to)}`;
+  return isSourceLost(view, source) && copies.some(({ to }) => view.node(to) === undefined)
+    ? "the node with the standby copy was removed from the swarm: rejoin that host"
+    : undefined;
+}
+
+/** Returns the copies of the source's volumes that a user may select, newest copy first. */
+export function listSelectableCopies(view: View, service: Service, source: Source): readonly CompleteStandby[] {
+  return [
+    ...listCompleteStandbys(view, service.id, source.slot).filter((standby) => hasSameVolumes(standby, source)),
+    ...listUnownedStandbys(view, source.volumes, service.spec.Labels[stackLabel]),
+  ].sort((left, right) => right.capturedAt - left.capturedAt);
 }
 
 /** Returns the reason why the replica could not switch to a copy on that node. Free capacity is not checked. */
@@ -107,13 +125,39 @@ export function createFailoverError({ spec }: Service, cause: string): SkeinErro
   return precondition(`failed to fail over service ${spec.Name}: ${cause}`);
 }
 
+export interface FailoverPlan {
+  readonly source: Source;
+  readonly standby: CompleteStandby;
+  /** See `Failover`. */
+  readonly replacesData?: true;
+}
+
+function requireSelectedCopy(view: View, service: Service, slot: number, id: string): FailoverPlan {
+  const standby = listStandbyCopies(view).find((copy) => copy.id === id);
+  if (standby === undefined) throw new SkeinError("NOT_FOUND", { kind: "standby copy", name: id });
+  // A replica without data gets the copy in place.
+  const source = findSource(view, service, slot) ?? {
+    slot,
+    from: standby.to,
+    volumes: getSlotVolumes(view, service, slot, standby.to),
+  };
+  if (listSelectableCopies(view, service, source).some((copy) => copy.id === id))
+    return { source, standby, replacesData: true };
+  throw createFailoverError(
+    service,
+    `copy ${id} belongs to another replica or has other volumes: see "skein volume ls"`,
+  );
+}
+
 /** Returns the replica's data and the copy to switch to. Throws PRECONDITION if there is no copy. */
 export function requireFailoverCopy(
   view: View,
   service: Service,
   requestedSlot: number | undefined,
-): { readonly source: Source; readonly standby: CompleteStandby } {
+  selectedId?: string,
+): FailoverPlan {
   const slot = selectRestoreSlot(view, service, requestedSlot);
+  if (selectedId !== undefined) return requireSelectedCopy(view, service, slot, selectedId);
   const source = findSource(view, service, slot);
   const standby = source && findFailoverCopy(view, service, source);
   if (source !== undefined && standby !== undefined) return { source, standby };

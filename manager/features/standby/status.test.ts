@@ -1,6 +1,14 @@
 import { expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import { describeFailover } from "../../../client/standby.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
-import { getPauseDebtMs, getRefreshDelayMs } from "./status.ts";
+import { findProblems } from "../../api/overview/problem.ts";
+import type { LeaderPort } from "../../io/controller/controller.ts";
+import { describeStandbys } from "./api/convert.ts";
+import { planStandbyJobs } from "./io/planner.ts";
+import { findStandbyProblems, getPauseDebtMs, getRefreshDelayMs } from "./status.ts";
+import { createCluster } from "./test/cluster.ts";
 
 const policy = { intervalMs: 60_000, maxPauseMs: 5_000, maxAgeMs: 600_000 };
 
@@ -28,4 +36,53 @@ test("limits repeated pauses to 2% of the time, and returns to the interval when
 test("ignores the time since the last refresh when the clock was set back", () => {
   const previous = { attemptedAt: 3_600_000, pauseDebtMs: 500 } as Standby;
   expect(getPauseDebtMs(previous, { attemptedAt: 0, pausedMs: 100 })).toBe(600);
+});
+
+test("repeats only the check, and not the capture, when the task could not start on the copy", () => {
+  const cluster = createCluster();
+  const { state, leader } = cluster;
+  const port = { queryClientOf: () => ({}), view: () => state } as unknown as LeaderPort; // Planning uses only these.
+  const listJobs = () =>
+    planStandbyJobs(port, { view: state, now: leader.now + 45_000, running: new Map() }).jobs.map(({ key }) => key);
+  cluster.refresh({ attemptedAt: leader.now, capturedAt: leader.now, error: "no image", taskError: "no image" });
+  const { id } = cluster.active();
+  expect(listJobs()).toEqual([`check/m1/${id}`, `task/${id}`]);
+  cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "taskChecked", isTargetFailure: false } });
+  expect([listJobs(), cluster.problems()]).toEqual([[`check/m1/${id}`], []]);
+});
+
+test("describes a failover truthfully while its source is unknown, down and removed", () => {
+  const cluster = createCluster();
+  const getStatus = () =>
+    assertPresent(describeStandbys(cluster.state, cluster.service, cluster.leader.now)[0], "the status");
+  const getProblems = (afterMs: number) =>
+    findStandbyProblems(cluster.state, cluster.service, cluster.leader.now + afterMs);
+  cluster.refresh();
+  cluster.refresh({ error: "the connection to the other node was interrupted" });
+  cluster.setStatus("w1", "unknown");
+  expect(describeFailover(getStatus())).toContain("cannot fail over: node w1 has not connected");
+  cluster.setStatus("w1", "down");
+  expect(getStatus().Error).toBeUndefined();
+  cluster.run({ kind: "removeNode", id: asId("w1"), force: true });
+  expect(describeFailover(getStatus())).toContain("on the removed node w1");
+  expect(getProblems(0)).toMatchObject([{ command: "skein service failover db" }]);
+  expect(getProblems(120_000)).toEqual(getProblems(0));
+});
+
+test("reports the lost writes from the return of the old node until its copy is removed", () => {
+  const cluster = createCluster();
+  const getProblems = () =>
+    findProblems(cluster.state, cluster.leader.now).filter(({ id }) => id.startsWith("lost-writes/"));
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.end(id);
+  expect(getProblems()).toEqual([]);
+  cluster.setStatus("w1", "ready");
+  cluster.settle();
+  expect(getProblems()).toMatchObject([{ cause: expect.stringContaining("skein volume rm data wal --node w1") }]);
+  cluster.node("w1").volumes.clear();
+  cluster.settle();
+  expect(getProblems()).toEqual([]);
 });

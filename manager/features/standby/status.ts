@@ -4,8 +4,9 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
-import type { CompleteStandby, Standby } from "../../../model/volume/standby.ts";
+import { type CompleteStandby, findService, type Standby } from "../../../model/volume/standby.ts";
 import { listSlots } from "../../operations/slots.ts";
+import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import type { RefreshResult } from "./commands.ts";
 import {
@@ -17,6 +18,7 @@ import {
   findStandbyNodeProblem,
   getNodeName,
   isSourceLost,
+  listSelectableCopies,
   type Source,
 } from "./replica.ts";
 
@@ -24,19 +26,22 @@ import {
 const intervalPerPause = 50;
 /** This allowance prevents a single long pause from delaying the next refresh. */
 const allowedPauseDebtMs = 3_000;
-const maxRetryMs = 30_000;
+export const maxRetryMs = 30_000;
 const startGraceMs = 5_000;
 /** The task starts again after a restore, and a refresh fails if that happens during its capture. */
 const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
 
+/** Whether the last refresh failed before it had replaced the copy, and not in the checks of the task that follow. */
+export function hasFailedToCopy({ error, capturedAt, attemptedAt = 0 }: Standby): boolean {
+  return error !== undefined && (capturedAt === undefined || capturedAt < attemptedAt);
+}
+
 /** Returns the time from the start of the last refresh to the start of the next. */
-export function getRefreshDelayMs(
-  { intervalMs }: StandbyPolicy,
-  { pauseDebtMs = 0, error, isMissing, attemptedAt = 0, restoredAt }: Standby,
-): number {
+export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, standby: Standby): number {
+  const { pauseDebtMs = 0, isMissing, attemptedAt = 0, restoredAt } = standby;
   const followsRestore = restoredAt !== undefined && Math.abs(attemptedAt - restoredAt) < restoreRetry.withinMs;
   const retryMs = followsRestore ? restoreRetry.delayMs : Math.min(intervalMs, maxRetryMs);
-  const delayMs = error === undefined && isMissing !== true && restoredAt === undefined ? intervalMs : retryMs;
+  const delayMs = !hasFailedToCopy(standby) && isMissing !== true && restoredAt === undefined ? intervalMs : retryMs;
   return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
 }
 
@@ -57,7 +62,7 @@ export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: Ref
   return Math.max(0, (previous.pauseDebtMs ?? 0) - Math.floor(elapsedMs / intervalPerPause)) + pausedMs;
 }
 
-interface ReplicaState {
+export interface ReplicaState {
   readonly source: Source;
   readonly active: Standby | undefined;
   readonly copy: CompleteStandby | undefined;
@@ -68,18 +73,22 @@ interface ReplicaState {
 }
 
 export function listReplicaStates(view: View, service: Service): readonly ReplicaState[] {
-  if (![...view.standbys()].some(({ serviceId }) => serviceId === service.id)) return [];
+  if (!followsVolumes(service)) return [];
+  if (![...view.standbys()].some((row) => row.serviceId === service.id || !findService(view, row))) return [];
   return listSlots(view, service).flatMap((slot) => {
     const source = findSource(view, service, slot);
     if (source === undefined) return [];
     const [active, copy] = [findActiveStandby(view, service, slot), findFailoverCopy(view, service, source)];
     const missing = copy === undefined ? describeMissingCopy(view, service, source) : undefined;
-    if (active === undefined && copy === undefined && missing === undefined) return [];
+    if (active === undefined && copy === undefined && missing === undefined)
+      if (listSelectableCopies(view, service, source).length === 0) return [];
     const isReserved =
       copy?.isInstalling === true || (service.move?.slot === slot && service.move.endedAt === undefined);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
     const defect = missing ?? copy?.taskError;
-    const refreshError = [...new Set([defect ?? [], active?.error ?? []].flat())].join("; ") || undefined;
+    // The loss of the source interrupts a refresh, which does not affect the previous copy.
+    const lastError = copy !== undefined && isSourceLost(view, source) ? undefined : active?.error;
+    const refreshError = [...new Set([defect ?? [], lastError ?? []].flat())].join("; ") || undefined;
     const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? refreshError;
     return [{ source, active, copy, error, isBlocked: (obstacle ?? defect) !== undefined }];
   });
@@ -107,8 +116,12 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const slotFlag = formatSlotFlag(service, source.slot);
     const replica = slotFlag === "" ? spec.Name : `${spec.Name}.${source.slot}`;
     if (copy !== undefined && isSourceLost(view, source)) {
-      const lostAt = view.node(source.from)?.status.downSince ?? now;
-      const loss = `a failover loses the writes of the ${formatAge(lostAt - copy.capturedAt + 1_000)} before the failure`;
+      // The time of the failure is unknown if the node was removed or the volume was deleted.
+      const lostAt = view.node(source.from)?.status.downSince;
+      const loss =
+        lostAt === undefined
+          ? "a failover loses all later writes"
+          : `a failover loses the writes of the ${formatAge(lostAt - copy.capturedAt + 1_000)} before the failure`;
       // The task keeps its traffic if only the node's skeind, engine or link to the leader has failed.
       const caution =
         view.node(source.from)?.status.state === "down"
@@ -121,7 +134,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
           cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${caution}${formatRestoreNote(copy)}${isBlocked ? `; ${error}` : ""}`,
-          since: lostAt,
+          since: lostAt ?? copy.capturedAt,
           command: `skein service failover ${spec.Name}${slotFlag}`,
         },
       ];

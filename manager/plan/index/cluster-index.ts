@@ -13,6 +13,7 @@ import { getNetworks } from "../../store/index.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
 import { AffinityIndex } from "./affinity-index.ts";
 import type { AffinityLookup } from "./affinity-rules.ts";
+import { HeldCapacity } from "./held-capacity.ts";
 import { MeshAddresses } from "./mesh-addresses.ts";
 import { MissingVirtualIps } from "./missing-virtual-ips.ts";
 import { PendingQueue } from "./queue.ts";
@@ -30,6 +31,7 @@ interface ClusterIndexOptions {
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
+  readonly heldCapacity = new HeldCapacity(this.fleet, (host) => this.#markHostChanged(host));
   readonly queue = new PendingQueue();
   readonly affinities = new AffinityIndex();
   /** For each overcommitted node, the number of tasks that no longer fit on it (marked `crowded`). */

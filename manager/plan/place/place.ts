@@ -27,6 +27,7 @@ import type { PlanContext } from "../index/plan-context.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
+import { listFailoverHolds } from "./failover-capacity.ts";
 import {
   describeSupersededCopy,
   excludeCopies,
@@ -41,9 +42,11 @@ import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-aff
 export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
+  clusterIndex.heldCapacity.set(listFailoverHolds(draft));
   clusterIndex.queue.wake(clusterIndex.takeChangedHosts());
   do {
     if (!placeRound(draft, cycle)) return false;
+    clusterIndex.heldCapacity.set(listFailoverHolds(draft));
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
   } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()) || clusterIndex.queue.takeLateTask());
   return true;
@@ -54,7 +57,7 @@ export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
  * that every service gets one task before any service gets two. Returns false if the cycle's budget ran out.
  */
 function placeRound(draft: Draft, cycle: PlanContext): boolean {
-  const { queue } = cycle.clusterIndex;
+  const { queue, heldCapacity } = cycle.clusterIndex;
   const failures = new Map<WaitingGroup, PlacementFailure>();
   const deferredGroups: WaitingGroup[] = [];
   let resumedCount = 0;
@@ -65,7 +68,8 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     if (group === undefined) break;
     const placer = new GroupPlacer(draft, cycle, group, { mayDefer: queued !== undefined });
     try {
-      isDone = group.isPreassigned ? placer.confirmPreassignedTasks() : placer.placeAll();
+      // Held capacity is available to tasks that can run on no other node, including the tasks that it is held for.
+      isDone = group.isPreassigned ? heldCapacity.ignore(() => placer.confirmPreassignedTasks()) : placer.placeAll();
     } catch (error) {
       cycle.errors.add("service", group.serviceId, error);
       continue;

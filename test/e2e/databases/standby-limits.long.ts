@@ -1,10 +1,10 @@
-import { readFileSync, rmSync, statfsSync } from "node:fs";
+import { rmSync, statfsSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
-import { docker, engine, eventually, lab, skein, skeinTry, splitLines } from "../harness/cluster.ts";
+import { docker, engine, eventually, lab, skein, skeinTry } from "../harness/cluster.ts";
 import { previousSkeind } from "../upgrade/previous-version.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer } from "./postgres-client.ts";
@@ -138,20 +138,14 @@ test("reports a copy that was deleted on its node, and replaces it", async () =>
   await untilStandby(({ Copy, Error: error }) => Copy !== undefined && error === undefined);
 });
 
-test("returns to a kept copy with the commands of the manual", async () => {
+test("returns to a kept copy with the command that service explain names", async () => {
   const checksum = await execInService("w2", "db", "md5sum", "/data/blob");
   await disks[1]?.cutPower();
   await untilStandby(({ IsSourceLost }) => IsSourceLost);
   await skein("m1", "volume", "forget", "db", "--node", "w2");
   await untilStandby(({ KeptCopies }) => KeptCopies !== undefined);
-  const volume = /m1 keeps a copy .* volume (\S+);/.exec(await skein("m1", "service", "explain", "db"))?.[1];
-  const manual = readFileSync(new URL("../../../docs/guides/standby.md", import.meta.url), "utf8");
-  const copy = `${/'(cd \/from.*)'/.exec(manual)?.[1]}`.replace("shop_data", "db");
-  // Without --detach, the command would wait for the task on the lost node.
-  await skein("m1", "service", "stop", "--detach", "db");
-  for (const id of splitLines(await engine("m1", "ps", "-qf", "volume=db"))) await engine("m1", "wait", id);
-  await engine("m1", "run", "--rm", "-v", `${volume}:/from:ro`, "-v", "db:/to", databaseImage, "sh", "-c", copy);
-  await skein("m1", "volume", "use", "db", "--node", "m1");
-  await skein("m1", "service", "start", "db");
+  await findContainer("m1", "db");
+  const advice = /m1 keeps a copy .* run "skein (.*)"/.exec(await skein("m1", "service", "explain", "db"))?.[1];
+  await skein("m1", ...`${advice} --yes --quiet`.split(" "));
   expect(await execInService("m1", "db", "md5sum", "/data/blob")).toBe(checksum);
 });

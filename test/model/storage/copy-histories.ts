@@ -24,9 +24,10 @@ const episodes: readonly (readonly string[])[] = [
   ["copy after-install delete", move, ...settle, "copy use @spare"],
   ["copy after-install recreate", move],
   ["copy after-install write", move],
-  ["kill @data", "copy forget @data"],
+  ["kill @data", "copy forget @data", "work", "admin select shop_db 1"],
   ["kill @data", "admin recover shop_db 1 @other"],
   ["crash @data", "admin failover shop_db 1"],
+  ["admin select shop_db 1"],
   [...whileStopped("delete @data", "work", "copy refill"), "work", "copy use @spare"],
   [...whileStopped("copy unmount @data", "work"), ...settle, "copy mount"],
   // The second service shares the volume, and must follow it.

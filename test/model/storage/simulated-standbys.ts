@@ -3,9 +3,10 @@ import { precondition } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
+import type { VolumeInventory } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
-import type { StandbyOperation } from "../../../model/volume/standby-protocol.ts";
+import type { StandbyOperation, StorageReport } from "../../../model/volume/standby-protocol.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";
 import { createUnreachableError } from "./simulated-leader.ts";
@@ -16,7 +17,12 @@ import type { SimulatedNode } from "./simulated-node.ts";
 interface Files {
   snapshot?: readonly number[];
   received?: readonly number[];
-  current?: { readonly versions: readonly number[]; readonly capturedAt: number };
+  current?: {
+    readonly disk: SimulatedNode;
+    readonly names: readonly string[];
+    readonly versions: readonly number[];
+    readonly capturedAt: number;
+  };
   installed?: { readonly disk: SimulatedNode; readonly names: readonly string[] } | undefined;
 }
 
@@ -52,7 +58,12 @@ export class SimulatedStandbys {
         return null;
       case "publish":
         if (files.installed !== undefined) throw precondition("a failover is using the standby copy");
-        files.current = { versions: assertPresent(files.received, "the data"), capturedAt: operation.capturedAt };
+        files.current = {
+          disk,
+          names,
+          versions: assertPresent(files.received, "the data"),
+          capturedAt: operation.capturedAt,
+        };
         return null;
       case "install":
         return {
@@ -60,15 +71,20 @@ export class SimulatedStandbys {
           keptVolumes: names.map((name) => getKeptVolumeName(name, id)).filter((name) => disk.volumes.has(name)),
         };
       case "revert":
-        if (files.installed !== undefined && names.some((name) => disk.marks.has(name) || !disk.volumes.has(name)))
+        if (
+          files.installed !== undefined &&
+          names.some((name) => (!operation.isInPlace && disk.marks.has(name)) || !disk.volumes.has(name))
+        )
           return false;
         for (const name of files.installed?.names ?? []) disk.volumes.delete(name);
+        if (operation.isInPlace) for (const name of names) restoreKeptVolume(disk, name, id);
         files.installed = undefined;
         return files.current !== undefined;
       case "remove": {
         const standby = this.#world.state.standby(id);
-        if (standby?.to !== nodeId) return null;
-        assertInvariant(standby.capturedAt === undefined, `standby ${id} was deleted while a failover could use it`);
+        if (standby?.to !== nodeId && files.current?.disk !== disk) return null;
+        const isDiscarded = standby?.to === nodeId ? standby.capturedAt === undefined : files.installed !== undefined;
+        assertInvariant(isDiscarded, `standby ${id} was deleted while a failover could use it`);
         this.#files.delete(id);
         return null;
       }
@@ -78,6 +94,17 @@ export class SimulatedStandbys {
       case "pull":
         return null;
     }
+  }
+
+  report(disk: SimulatedNode): Pick<VolumeInventory, "standbyIds"> {
+    const standbyIds = [...this.#files].flatMap(([id, { current }]) => (current?.disk === disk ? [id] : []));
+    return standbyIds.length === 0 ? {} : { standbyIds };
+  }
+
+  describe(id: string): StorageReport {
+    const { current, installed } = this.#files.get(id) ?? {};
+    if (current === undefined || installed !== undefined) return {};
+    return { copy: { capturedAt: current.capturedAt, volumes: current.names.map((name) => ({ name })) } };
   }
 
   hasCopy(id: string): boolean {
@@ -101,6 +128,8 @@ export class SimulatedStandbys {
     const { id, names } = operation;
     if (files.current === undefined) throw precondition("the standby copy no longer exists");
     if (files.installed !== undefined) return files.current.capturedAt;
+    const isMounted = [...disk.containers.values()].flat().some((name) => names.includes(name));
+    assertInvariant(!(operation.isInPlace && isMounted), `standby ${id} replaced the volumes of a running task`);
     clearForInstall(disk.volumes, { ...operation, moveId: id });
     for (const [index, name] of names.entries()) {
       this.#data.installStandby(disk, name, assertPresent(files.current.versions[index], "the captured version"));
@@ -109,4 +138,10 @@ export class SimulatedStandbys {
     files.installed = { disk, names };
     return files.current.capturedAt;
   }
+}
+
+function restoreKeptVolume({ volumes }: SimulatedNode, name: string, id: string): void {
+  const version = volumes.get(getKeptVolumeName(name, id));
+  if (version !== undefined) volumes.set(name, version);
+  volumes.delete(getKeptVolumeName(name, id));
 }

@@ -24,6 +24,7 @@ import {
   missingVolumesQuery,
   outsideDataQuery,
   standbyCopyQuery,
+  standbyStorageQuery,
   volumeMarkQuery,
 } from "../../../model/parse/node-queries.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
@@ -118,6 +119,7 @@ export class Storage {
       hostname,
       hasImageStore: true,
       hasStandby: true,
+      hasStandbySelection: true,
       engineLabels: { [volumeStoreLabel]: hostname },
     };
     this.#world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
@@ -305,10 +307,11 @@ export class Storage {
         ...(disk.unmounted.has(name) && { isUnmounted: true, content: "empty" }),
       };
     });
-    const text = JSON.stringify(volumes);
+    const inventory = { storeId: getHost(nodeId), volumes, ...this.#standbys.report(disk) };
+    const text = JSON.stringify(inventory);
     if (this.#reported.get(nodeId) === text) return false;
     this.#reported.set(nodeId, text);
-    this.#world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: getHost(nodeId), volumes } });
+    this.#world.mustRun({ kind: "reportVolumes", nodeId, inventory });
     return true;
   }
 
@@ -324,6 +327,8 @@ export class Storage {
       }
       case standbyOperationChannel:
         return this.#standbys.run(nodeId, this.#getDisk(nodeId), body as StandbyOperation);
+      case standbyStorageQuery.topic:
+        return this.#standbys.describe(body as string);
       case standbyCopyQuery.topic:
         return this.#standbys.hasCopy(body as string);
       case fingerprintsQuery.topic:

@@ -17,6 +17,7 @@ import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { getRequestedService, getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { SimulatedTarget } from "./simulated-node.ts";
 
 const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
@@ -112,6 +113,12 @@ export class Users {
       const { source, standby } = requireFailoverCopy(state, service, slot);
       if (isSourceLost(state, source)) return [{ kind: "startFailover", id, slot, standbyId: standby.id }];
       return [{ kind: "moveService", id, slot, nodeId: standby.to }];
+    }
+    if (verb === "select") {
+      const oldest = listStandbyCopies(state).at(-1);
+      return oldest === undefined
+        ? []
+        : [{ kind: "startFailover", id, slot, standbyId: oldest.id, replacesData: true }];
     }
     if (verb === "backup") return [{ kind: "backUpService", id }];
     if (verb === "cancel") {

@@ -4,6 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { parseStorageName } from "../../../base/standby-storage.ts";
 import {
   isAnonymousVolumeName,
   type ReportedVolume,
@@ -149,7 +150,8 @@ export class DockerVolumeStore implements VolumeStore {
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
     const namedVolumes = (Volumes ?? []).filter(
-      ({ Name, Labels }) => !isAnonymousVolumeName(Name) && Labels?.[stagingLabel] === undefined,
+      ({ Name, Labels }) =>
+        !isAnonymousVolumeName(Name) && (Labels?.[stagingLabel] === undefined || parseStorageName(Name) !== undefined),
     );
     this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getDataDirectory(toLocation(volume))]));
     return namedVolumes;

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
+import { parseStorageName } from "../../../base/standby-storage.ts";
 import { isEngineImageName } from "../../../model/image/engine-name.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
@@ -389,9 +390,12 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     const found = this.#volumes.get(name);
     if (found === undefined) return undefined;
-    const users = this.#findVolumeUsers(name).map(({ status }) => {
+    const users = this.#findVolumeUsers(name).map(({ status, plan }) => {
       const { id, name: container, state, health, labels } = status;
-      return { id, name: container, state, health, labels };
+      const isReadOnly = getNamedVolumeMounts(plan).every(
+        ({ Source, ReadOnly }) => Source !== name || ReadOnly === true,
+      );
+      return { id, name: container, state, health, labels, ...(isReadOnly && { isReadOnly }) };
     });
     const directory = this.volumeRoot === undefined ? this.volumeDirectory : join(this.volumeRoot, name, "_data");
     return { ...found, directory, users };
@@ -401,7 +405,7 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     if (this.#volumes.has(name)) return;
     this.#addVolume(name, { driver: "local", options: {}, labels });
-    if (!(stagingLabel in labels)) this.volumeStore.set(name, "empty");
+    if (!(stagingLabel in labels) || parseStorageName(name) !== undefined) this.volumeStore.set(name, "empty");
   }
 
   #addVolume(name: string, volume: Pick<EngineVolume, "driver" | "options" | "labels">): void {

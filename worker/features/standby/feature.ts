@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
-import { standbyCopyQuery } from "../../../model/parse/node-queries.ts";
+import { standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
 import {
   type StandbyDataRequest,
   type StandbyOperation,
@@ -12,7 +12,7 @@ import { createCloseSignal, serveOperations } from "../../io/session/operation-c
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbyHandler } from "./handler.ts";
 import { LeaseFile } from "./lease-file.ts";
-import { hasCopy } from "./target.ts";
+import { describeStorage, hasCopy } from "./target.ts";
 
 export function createStandbyFeature(host: FeatureHost): WorkerFeature {
   const file = new LeaseFile(join(host.daemonStateDir, "standby-pauses.json"));
@@ -23,7 +23,10 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
   });
   const handler = new StandbyHandler(host, leases);
   return {
-    topics: standbyCopyQuery.handle((id) => hasCopy(host.engine, id)),
+    topics: {
+      ...standbyCopyQuery.handle((id) => hasCopy(host.engine, id)),
+      ...standbyStorageQuery.handle((id) => describeStorage(host.engine, id)),
+    },
     channelHandlers: {
       [standbyOperationChannel]: serveOperations<StandbyOperation>("a standby copy", (operation, signal) =>
         handler.run(operation, signal),

@@ -1,11 +1,8 @@
 import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
-import {
-  getStorageName,
-  type StandbyDataRequest,
-  type StandbyOperation,
-} from "../../../model/volume/standby-protocol.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
+import type { StandbyDataRequest, StandbyOperation } from "../../../model/volume/standby-protocol.ts";
 import type { FeatureHost, SeedRequest } from "../../io/feature.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbySource } from "./source.ts";

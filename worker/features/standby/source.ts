@@ -1,7 +1,7 @@
 import { getErrorMessage, precondition } from "../../../base/error.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
 import {
   type CaptureReport,
-  getStorageName,
   type StageReport,
   type StandbyDataRequest,
   type StandbyOperation,

@@ -1,14 +1,14 @@
 import { statfs } from "node:fs/promises";
 import { precondition } from "../../../base/error.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
-import { getStorageName } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 
 /*
- * Each of a standby's two nodes keeps its files in one volume, which the node does not report to the leader. The files
- * are then on the same file system as the service's volumes, so they can be cloned and renamed.
+ * Each of a standby's two nodes keeps its files in one volume. The files are then on the same file system as the
+ * service's volumes, so they can be cloned and renamed.
  */
 
 export async function createStorage(engine: Engine, id: string): Promise<VolumeDirectory> {

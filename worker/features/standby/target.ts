@@ -7,18 +7,25 @@ import { precondition } from "../../../base/error.ts";
 import { syncDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { getStorageName } from "../../../base/standby-storage.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
-import {
-  getStorageName,
-  type InstallReport,
-  type StandbyDataRequest,
-  type StandbyOperation,
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getKeptVolumeName, movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
+import type {
+  InstallReport,
+  StandbyDataRequest,
+  StandbyOperation,
+  StorageReport,
 } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { SeedRequest } from "../../io/feature.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
-import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
+import {
+  getSubdirectory,
+  moveFiles,
+  requireLocalVolume,
+  type VolumeDirectory,
+} from "../../io/volumes/local-directory.ts";
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
 import {
   keepFiles,
@@ -140,7 +147,11 @@ export class StandbyTarget {
     const pending = [];
     for (const name of names) {
       const directory = getSubdirectory(storage, record.current, name);
-      const existing = await requireReplaceable(engine, name, { ...operation, moveId: this.#id }, signal);
+      // The leader also marks a volume that was installed in place but is not committed yet.
+      const existing =
+        operation.isInPlace === true && !(await exists(directory))
+          ? await requireLocalVolume(engine, name)
+          : await requireReplaceable(engine, name, { ...operation, moveId: this.#id }, signal);
       if (await exists(directory)) pending.push({ name, directory, existing });
       else if (record.isInstalling !== true || existing?.labels[movedByLabel] !== this.#id)
         throw precondition(`the standby copy of volume ${name} no longer exists`);
@@ -165,7 +176,7 @@ export class StandbyTarget {
   }
 
   /** Returns false if a volume has been used since `install`. All volumes then stay as they are. */
-  async revert({ names }: Operation<"revert">): Promise<boolean> {
+  async revert({ names, isInPlace = false }: Operation<"revert">): Promise<boolean> {
     const engine = this.#engine;
     const { storage, record } = await this.#find();
     if (record === undefined || record.isInstalling !== true) return record !== undefined;
@@ -175,7 +186,8 @@ export class StandbyTarget {
       const volume = await engine.volume(name);
       if (volume?.labels[movedByLabel] !== this.#id) {
         if (!(await exists(directory))) return false;
-      } else if (volume.users.length > 0 || (await engine.volumeStore.find(name))?.mark !== undefined) return false;
+      } else if (volume.users.length > 0 || (!isInPlace && (await engine.volumeStore.find(name))?.mark !== undefined))
+        return false;
       else installed.push({ name, directory });
     }
     for (const { name, directory } of installed) {
@@ -183,8 +195,23 @@ export class StandbyTarget {
         await renameDurably((await requireLocalVolume(engine, name)).directory, directory);
       await engine.removeVolume(name);
     }
+    if (isInPlace) for (const name of names) await this.#restoreKeptFiles(name);
     await writeRecord(storage, omit(record, ["isInstalling"]));
     return true;
+  }
+
+  /** Undoes `keepFiles`. Safe to repeat. */
+  async #restoreKeptFiles(name: string): Promise<void> {
+    const engine = this.#engine;
+    const keptName = getKeptVolumeName(name, this.#id);
+    if ((await engine.volume(keptName)) === undefined) return;
+    const kept = await requireLocalVolume(engine, keptName);
+    if (!(await isEmpty(kept.directory))) {
+      await engine.createVolume(name, kept.labels);
+      await moveFiles(kept.directory, (await requireLocalVolume(engine, name)).directory);
+      engine.volumeStore.recheck?.(name);
+    }
+    await engine.removeVolume(keptName);
   }
 
   /** Gives the spare generation to a move. The current generation stays complete, in case the source fails. */
@@ -229,6 +256,23 @@ export async function hasCopy(engine: Engine, id: string): Promise<boolean> {
   const name = getStorageName(id);
   if ((await engine.volume(name)) === undefined) return false;
   return (await readRecord((await requireLocalVolume(engine, name)).directory)) !== undefined;
+}
+
+/** Like `hasCopy`, this lists no files and may overlap with other calls. */
+export async function describeStorage(engine: Engine, id: string): Promise<StorageReport> {
+  if ((await engine.volume(getStorageName(id))) === undefined) return {};
+  const { directory, labels } = await requireLocalVolume(engine, getStorageName(id));
+  // The leader deletes a volume without a copy, which must not happen to a user's volume.
+  if (labels[stagingLabel] !== id) throw precondition(`volume ${getStorageName(id)} was not created by Skein`);
+  const record = await readRecord(directory);
+  if (record === undefined) return {};
+  if (record.isInstalling === true && (await isEmpty(getSubdirectory(directory, record.current)))) return {};
+  const volumes = Object.keys(record.labels).map((name) => {
+    const size = record.sizes?.[name];
+    return { name, ...(size && { bytes: size.bytes }) };
+  });
+  const [stack] = Object.values(record.labels).flatMap((volumeLabels) => volumeLabels[stackLabel] ?? []);
+  return { copy: { capturedAt: record.capturedAt, volumes, ...(stack !== undefined && { stack }) } };
 }
 
 function getSpare(record: StandbyRecord | undefined): Generation {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { parseStorageName } from "../../../base/standby-storage.ts";
 import {
   maxVolumesPerNode,
   type ReportedVolume,
@@ -11,6 +12,7 @@ import {
 } from "../../../model/cluster/volume.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { volumeListQuery, volumeMarkQuery, volumeUsageQuery } from "../../../model/parse/node-queries.ts";
+import { maxStandbysPerNode } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
 
@@ -115,8 +117,18 @@ export class VolumeReporter {
   }
 }
 
-/** If there are too many volumes, the volumes with data are reported first. */
+/** The volumes of standbys are listed separately, because no task may mount them. */
 function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
+  const standbyIds = all.flatMap(({ name }) => parseStorageName(name) ?? []).sort();
+  const inventory = limitVolumes(
+    storeId,
+    all.filter(({ name }) => parseStorageName(name) === undefined),
+  );
+  return standbyIds.length === 0 ? inventory : { ...inventory, standbyIds: standbyIds.slice(0, maxStandbysPerNode) };
+}
+
+/** If there are too many volumes, the volumes with data are reported first. */
+function limitVolumes(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
   const getVolumeRank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
   const sortedVolumes = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
   if (all.length <= maxVolumesPerNode) return { storeId, volumes: sortedVolumes };

@@ -1,5 +1,4 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
@@ -7,6 +6,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../../model/service/hold.ts";
+import { outdateStandbys } from "../../../../model/volume/standby.ts";
 import { recoverReplica } from "../../../operations/recovery.ts";
 import type { Replica } from "../../../operations/replica.ts";
 import { holdSlot } from "../../../operations/slot-hold.ts";
@@ -50,14 +50,7 @@ export function switchReplica(
   { run, names, now }: { run: BackupRun & { nodeId: NodeId }; names: readonly string[]; now: Instant },
 ): void {
   recoverReplica(draft, { service, slot }, { names, to: run.nodeId, abandoned: run.abandoned ?? [], now });
-  outdateStandbys(draft, { service, slot }, now);
-}
-
-/** Records that the replica's standby copies have the data from before a restore, and makes their refresh due. */
-function outdateStandbys(draft: Draft, { service, slot }: Replica, now: Instant): void {
-  for (const standby of [...draft.standbys()])
-    if (standby.serviceId === service.id && standby.slot === slot)
-      draft.put("standby", { ...omit(standby, ["attemptedAt", "pauseDebtMs"]), restoredAt: now });
+  for (const standby of outdateStandbys(draft, service.id, slot, now)) draft.put("standby", standby);
 }
 
 /**

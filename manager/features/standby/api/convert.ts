@@ -1,53 +1,76 @@
 import type { Instant } from "../../../../base/clock.ts";
+import { getStorageName } from "../../../../base/standby-storage.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { type CompleteStandby, listCompleteStandbys } from "../../../../model/volume/standby.ts";
-import { getStorageName } from "../../../../model/volume/standby-protocol.ts";
+import type { CompleteStandby } from "../../../../model/volume/standby.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
 import { findSharingProblem } from "../../../volume/sharing-services.ts";
 import { findStartProblem } from "../failover.ts";
-import { getNodeName, isSourceLost, type Source } from "../replica.ts";
-import { getRefreshDelayMs, listReplicaStates } from "../status.ts";
+import { describeLostWrites } from "../lost-writes.ts";
+import { type FailoverPlan, getNodeName, isSourceLost, listSelectableCopies, type Source } from "../replica.ts";
+import { getRefreshDelayMs, listReplicaStates, type ReplicaState } from "../status.ts";
 
 export function describeStandbys(view: View, service: Service, now: Instant): readonly StandbyStatus[] {
-  const policy = getStandbyPolicy(service.spec);
-  return listReplicaStates(view, service).map(({ source, active, copy, error }) => {
-    const to = (copy ?? active)?.to;
-    const obstacle = copy && findFailoverObstacle(view, service, source, copy);
-    const kept = listKeptCopies(view, service, source);
-    return {
-      ServiceID: service.id,
-      ServiceName: service.spec.Name,
-      Slot: source.slot,
-      Volumes: source.volumes,
-      Source: { NodeID: source.from, Hostname: getNodeName(view, source.from) },
-      IsSourceLost: isSourceLost(view, source),
-      ...(to !== undefined && { Target: { NodeID: to, Hostname: getNodeName(view, to) } }),
-      ...(copy && {
-        Copy: {
-          ID: copy.id,
-          CapturedAt: formatRfc3339(copy.capturedAt),
-          AgeSeconds: Math.max(0, Math.floor((now - copy.capturedAt) / 1_000)),
-          ...(copy.restoredAt !== undefined && { MissedRestoreAt: formatRfc3339(copy.restoredAt) }),
-          ...(copy.taskError !== undefined && { TaskError: copy.taskError }),
-        },
-      }),
-      ...(active?.pausedMs !== undefined && { PausedMs: active.pausedMs }),
-      ...(policy && active && { IntervalSeconds: Math.ceil(getRefreshDelayMs(policy, active) / 1_000) }),
-      ...(error !== undefined && { Error: error }),
-      ...(obstacle !== undefined && { Obstacle: obstacle }),
-      ...(kept.length > 0 && { KeptCopies: kept }),
-    };
+  return listReplicaStates(view, service).map((state) => {
+    const obstacle = state.copy && findFailoverObstacle(view, service, state.source, state.copy);
+    return convertState(view, service, { ...state, obstacle }, now);
   });
 }
 
+/** Returns the replica's status with a selected copy in place of the default copy. */
+export function describeSelectedCopy(view: View, service: Service, plan: FailoverPlan, now: Instant): StandbyStatus {
+  const state = { source: plan.source, copy: plan.standby, active: undefined, error: undefined };
+  return convertState(view, service, { ...state, obstacle: findStartProblem(view, service, plan) }, now);
+}
+
+type DescribedState = Omit<ReplicaState, "isBlocked"> & { readonly obstacle: string | undefined };
+
+function convertState(view: View, service: Service, state: DescribedState, now: Instant): StandbyStatus {
+  const { source, active, copy, error, obstacle } = state;
+  const policy = getStandbyPolicy(service.spec);
+  const to = (copy ?? active)?.to;
+  const lostWrites = describeLostWrites(view, service, source.slot);
+  const kept = listKeptCopies(view, service, source);
+  return {
+    ServiceID: service.id,
+    ServiceName: service.spec.Name,
+    Slot: source.slot,
+    Volumes: source.volumes,
+    Source: {
+      NodeID: source.from,
+      Hostname: getNodeName(view, source.from),
+      ...(view.node(source.from) === undefined && { IsRemoved: true }),
+    },
+    IsSourceLost: isSourceLost(view, source),
+    ...(to !== undefined && { Target: { NodeID: to, Hostname: getNodeName(view, to) } }),
+    ...(copy && {
+      Copy: {
+        ID: copy.id,
+        CapturedAt: formatRfc3339(copy.capturedAt),
+        AgeSeconds: Math.max(0, Math.floor((now - copy.capturedAt) / 1_000)),
+        ...(copy.restoredAt !== undefined && { MissedRestoreAt: formatRfc3339(copy.restoredAt) }),
+        ...(copy.taskError !== undefined && { TaskError: copy.taskError }),
+      },
+    }),
+    ...(active?.pausedMs !== undefined && { PausedMs: active.pausedMs }),
+    ...(policy && active && { IntervalSeconds: Math.ceil(getRefreshDelayMs(policy, active) / 1_000) }),
+    ...(error !== undefined && { Error: error }),
+    ...(obstacle !== undefined && { Obstacle: obstacle }),
+    ...(kept.length > 0 && { KeptCopies: kept }),
+    ...(lostWrites !== undefined && { LostWrites: lostWrites }),
+  };
+}
+
 function findFailoverObstacle(view: View, service: Service, source: Source, copy: CompleteStandby): string | undefined {
+  // After a leader change or a state restore, the node may be either available or down.
+  if (!isSourceLost(view, source) && view.node(source.from)?.status.state === "unknown")
+    return `node ${getNodeName(view, source.from)} has not connected to the leader yet: retry when "skein node ls" shows it as Ready or Down`;
   return isSourceLost(view, source)
-    ? findStartProblem(view, service, source, copy)
+    ? findStartProblem(view, service, { source, standby: copy })
     : (findServiceProblem(service) ??
         findTargetProblem(view, service, { ...source, to: copy.to }) ??
         findSharingProblem(view, service, { ...source, to: copy.to }) ??
@@ -59,7 +82,7 @@ function listKeptCopies(view: View, service: Service, source: Source): NonNullab
   const isLost = (standby: CompleteStandby): boolean =>
     isSourceLost(view, standby) ||
     standby.volumes.some((name) => view.volume(volumeId(standby.from, name)) === undefined);
-  return listCompleteStandbys(view, service.id, source.slot)
+  return listSelectableCopies(view, service, source)
     .filter((standby) => standby.from !== source.from && isLost(standby))
     .map(({ id, to, capturedAt }) => ({
       Hostname: getNodeName(view, to),

@@ -3,20 +3,23 @@ import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
+import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
-import { parseLenientBoolean } from "../../../api/http/query.ts";
+import { parseLenientBoolean, parseStrictBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
 import { formatRestoreNote } from "../status.ts";
-import { describeStandbys } from "./convert.ts";
+import { describeSelectedCopy, describeStandbys } from "./convert.ts";
+import { handleCopyList } from "./copy-list.ts";
 
 export function standbyRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/standbys", role: "view", handle: listStandbys },
+    { method: "GET", path: "/skein/v1/standby-copies", role: "view", handle: handleCopyList },
     { method: "GET", path: "/skein/v1/services/:id/failover", role: "view", handle: getFailover },
   ];
 }
@@ -26,10 +29,26 @@ async function listStandbys(manager: ManagerBackend, { query, signal }: Call): P
   const name = query.get("service") ?? "";
   const services = name === "" ? listVisibleServices(view) : [findService(view, name)];
   const checksHosts = parseLenientBoolean(query, "check");
+  const copyId = query.get("copy") ?? "";
+  if (copyId !== "" && name === "")
+    throw new SkeinError("BAD_REQUEST", { reason: "copy: requires the parameter service" });
+  const describe = (service: Service) =>
+    copyId === ""
+      ? describeStandbys(view, service, manager.now())
+      : [
+          describeSelectedCopy(
+            view,
+            service,
+            requireFailoverCopy(view, service, parseSlot(query), copyId),
+            manager.now(),
+          ),
+        ];
   const statuses = services.flatMap((service) =>
-    describeStandbys(view, service, manager.now()).map(async (status) => {
+    describe(service).map(async (status) => {
       const { Slot: slot, Target, Copy } = status;
       if (!checksHosts || Target === undefined || Copy === undefined || status.Obstacle !== undefined) return status;
+      // The replica's own task may be using the ports.
+      if (Target.NodeID === status.Source.NodeID) return status;
       const place = { slot, to: asId<"node">(Target.NodeID) };
       // One unresponsive node must not block the failover of other services.
       const Obstacle =
@@ -45,22 +64,39 @@ async function listStandbys(manager: ManagerBackend, { query, signal }: Call): P
 export async function handleFailover(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const service = findService(view, params["id"] ?? "");
-  const [slotText, standbyId] = [query.get("slot") ?? "", query.get("copy") ?? ""];
-  if (!/^([1-9]\d{0,8})?$/.test(slotText))
-    throw new SkeinError("BAD_REQUEST", { reason: "slot: must be the number of a replica, such as 1" });
-  const { source, standby } = requireFailoverCopy(view, service, slotText === "" ? undefined : Number(slotText));
+  const [standbyId, replacesData] = [query.get("copy") ?? "", parseStrictBoolean(query, "replace")];
+  if (replacesData && standbyId === "")
+    throw new SkeinError("BAD_REQUEST", { reason: "replace: requires the parameter copy" });
+  const { source, standby } = requireFailoverCopy(
+    view,
+    service,
+    parseSlot(query),
+    replacesData ? standbyId : undefined,
+  );
   const { slot } = source;
-  if (!isSourceLost(view, source)) {
+  if (!replacesData && !isSourceLost(view, source)) {
     const move = { kind: "moveService", id: service.id, slot, nodeId: standby.to } as const;
     return respondToFailover(await manager.submit(move, signal));
   }
-  const obstacle = await queryHostObstacle(manager, service, standby, signal);
+  const obstacle =
+    source.from === standby.to
+      ? undefined
+      : await queryHostObstacle(manager, service, { slot, to: standby.to }, signal);
   if (obstacle !== undefined) throw createFailoverError(service, obstacle);
   if (standbyId === "") {
     const state = `the data on ${getNodeName(view, source.from)} is unavailable, and the standby copy is ${formatAge(manager.now() - standby.capturedAt)} old${formatRestoreNote(standby)}`;
     throw createFailoverError(service, `${state}: confirm the loss of later writes with copy=${standby.id}`);
   }
-  return respondToFailover(await manager.submit({ kind: "startFailover", id: service.id, slot, standbyId }, signal));
+  return respondToFailover(
+    await manager.submit({ kind: "startFailover", id: service.id, slot, standbyId, replacesData }, signal),
+  );
+}
+
+function parseSlot(query: URLSearchParams): number | undefined {
+  const text = query.get("slot") ?? "";
+  if (!/^([1-9]\d{0,8})?$/.test(text))
+    throw new SkeinError("BAD_REQUEST", { reason: "slot: must be the number of a replica, such as 1" });
+  return text === "" ? undefined : Number(text);
 }
 
 /** Only the result of `moveService` has an ID. A retry has only the stored result to tell the two commands apart. */

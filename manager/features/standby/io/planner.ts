@@ -5,45 +5,32 @@ import type { NodeId } from "../../../../base/id.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
-import { standbyCopyQuery } from "../../../../model/parse/node-queries.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
 import { getOldCopy, getReservation } from "../../../../model/volume/copy-state.ts";
-import type { Failover } from "../../../../model/volume/standby.ts";
-import {
-  type Job,
-  type LeaderPort,
-  type Plan,
-  type PlanContext,
-  runWithTimeout,
-} from "../../../io/controller/controller.ts";
-import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
+import { type Failover, findService, isComplete } from "../../../../model/volume/standby.ts";
+import type { Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
+import { isInterruption } from "../../../io/controller/node-operations.ts";
 import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
-import { type EndFailover, findFailoverProblem, findRunningFailover } from "../failover.ts";
-import { findService, listStandbyChanges } from "../placement.ts";
-import { getQuietUntil, getRefreshDelayMs } from "../status.ts";
+import { type EndFailover, findFailoverProblem, findRunningFailover, isStopping } from "../failover.ts";
+import { listStandbyChanges } from "../placement.ts";
+import { getQuietUntil, getRefreshDelayMs, hasFailedToCopy, maxRetryMs } from "../status.ts";
+import { listCopyChecks } from "./copy-checks.ts";
 import { isConnected, runStep, whileAllowed } from "./port.ts";
 import { findRefreshObstacle, type PlacedStandby, Refresh } from "./refresh.ts";
 
 /** Free capacity, the end of another operation and the passage of time cause no watched change. */
 const recheckMs = 5_000;
-/** Nodes do not report the volumes that store standby copies, so the leader polls for them. */
-const copyCheck = { repeatMs: 5_000, timeoutMs: 30_000 } as const;
+/** The end of a task is not a watched change either. */
+const stopPollMs = 250;
 
 /** Lists the jobs for all standbys. A standby has one job at a time, except that a failover does not wait for it. */
 export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
   const { view, now } = context;
-  const jobs: Job[] = [];
+  const jobs = [...listCopyChecks(port, view)];
   const wakeTimes: Instant[] = [];
   for (const row of view.standbys()) {
     if (row.to === undefined) continue;
-    if (row.capturedAt !== undefined && isConnected(port, row.to))
-      jobs.push({
-        key: `check/${row.id}`,
-        repeatMs: copyCheck.repeatMs,
-        failure: "failed to check a standby copy",
-        logFields: { id: row.id },
-        run: (signal) => checkCopy(port, row.id, signal),
-      });
+    jobs.push(...planTaskCheck(port, { ...row, to: row.to }, context));
     const next = planStandby(port, { ...row, to: row.to }, context);
     if (typeof next === "number") wakeTimes.push(next);
     else jobs.push({ failure: "a step of a standby failed and will be retried", logFields: { id: row.id }, ...next });
@@ -52,8 +39,23 @@ export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
     const run = (signal: AbortSignal) => port.submit({ kind: "planStandbys" }, signal);
     jobs.push({ key: "placement", failure: "failed to place standby copies", run });
   }
-  const isInUse = view.has("service", "trait", "standby") || [...view.standbys()].length > 0;
+  const isInUse = jobs.length > 0 || view.has("service", "trait", "standby") || [...view.standbys()].length > 0;
   return { jobs, wakeAt: getMinimum([...wakeTimes, isInUse ? now + recheckMs : never]) };
+}
+
+/** Repeats a failed check of the task between two refreshes. Another capture would pause the task for nothing. */
+function planTaskCheck(port: LeaderPort, standby: PlacedStandby, { view, running }: PlanContext): readonly Job[] {
+  const { id, error } = standby;
+  if (error === undefined || hasFailedToCopy(standby) || running.has(id)) return [];
+  const service = findService(view, standby);
+  const policy = service && getStandbyPolicy(service.spec);
+  if (policy === undefined || findRefreshObstacle(view, standby) !== undefined) return [];
+  const run = async (signal: AbortSignal): Promise<void> => {
+    await port.clock.sleep(maxRetryMs, signal);
+    const current = port.view().standby(id);
+    if (current !== undefined && isComplete(current)) await new Refresh(port, current, policy).recheckTask(signal);
+  };
+  return [{ key: `task/${id}`, repeatMs: 0, failure: "failed to check a standby's task", logFields: { id }, run }];
 }
 
 /** Returns the standby's next job, or the time at which it may have one. */
@@ -65,6 +67,8 @@ function planStandby(
   const { id: key, from, to, attemptedAt, capturedAt, cleanedNodes = [] } = standby;
   const failover = findRunningFailover(view, standby);
   const failoverKey = `failover/${key}`;
+  if (failover !== undefined && isStopping(view, standby, failover))
+    if (findFailoverProblem(view, standby, failover, now) === undefined) return now + stopPollMs;
   if (failover !== undefined)
     return { key: failoverKey, getRetryMs: () => 500, run: () => runFailover(port, standby, failover) };
   if (standby.isInstalling === true) {
@@ -94,11 +98,12 @@ async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: F
   const replaceable = volumes.flatMap(
     (name) => getOldCopy(port.view().volume(volumeId(to, name)))?.expiry?.fingerprint ?? [],
   );
-  const namesToKeep = listOldCopiesToKeep(port.view(), standby);
-  const request = { nodeId: to, step: { kind: "install", replaceable, namesToKeep } } as const;
+  const isInPlace = standby.isInPlace === true;
+  const namesToKeep = isInPlace ? volumes : listOldCopiesToKeep(port.view(), standby);
+  const request = { nodeId: to, step: { kind: "install", replaceable, namesToKeep, isInPlace } } as const;
   let outcome: EndFailover["outcome"];
   try {
-    const findProblem = () => findFailoverProblem(port.view(), standby, failover);
+    const findProblem = () => findFailoverProblem(port.view(), standby, failover, port.clock.now());
     const reply = await whileAllowed(port, findProblem, (signal) => runStep(port, standby, request, signal));
     const report = parseInstallReport(reply);
     const keptVolumes = report.keptVolumes.slice(0, volumes.length).map((name) => sanitizeText(name));
@@ -111,28 +116,16 @@ async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: F
   await port.submit({ kind: "endFailover", standbyId, outcome }, port.signal);
 }
 
-/** Records whether the copy still exists. No container uses it, so "docker volume prune --all" deletes it. */
-async function checkCopy(port: LeaderPort, standbyId: string, signal: AbortSignal): Promise<void> {
-  const { to, capturedAt, isMissing = false } = port.view().standby(standbyId) ?? {};
-  if (to === undefined || capturedAt === undefined) return;
-  const query = { query: standbyCopyQuery, request: standbyId };
-  const hasCopy = await runWithTimeout(port.clock, copyCheck.timeoutMs, signal, (timeout) =>
-    runQuery(port, to, query, timeout),
-  );
-  if (hasCopy === undefined || hasCopy !== isMissing) return;
-  await port.submit({ kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy, capturedAt } }, signal);
-}
-
 async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
-  const { id: standbyId, to } = standby;
+  const { id: standbyId, to, isInPlace = false } = standby;
   // A volume that has lost its reservation may be in use, for example after a state restore. The volumes must then stay.
   const isReserved = standby.volumes.every(
     (name) => getReservation(port.view().volume(volumeId(to, name)))?.by === standbyId,
   );
   const hasCopy =
-    isReserved &&
+    (isReserved || isInPlace) &&
     port.view().node(to) !== undefined &&
-    (await runStep(port, standby, { nodeId: to, step: { kind: "revert" } }, port.signal)) === true;
+    (await runStep(port, standby, { nodeId: to, step: { kind: "revert", isInPlace } }, port.signal)) === true;
   await port.submit({ kind: "noteStandby", standbyId, event: { kind: "reverted", hasCopy } }, port.signal);
 }
 

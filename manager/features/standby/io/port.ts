@@ -16,7 +16,7 @@ export function isConnected(port: LeaderPort, id: NodeId): boolean {
 /** Runs one operation on a node. The response is not validated. */
 export function runStep(
   port: LeaderPort,
-  { id, volumes: names }: Standby,
+  { id, volumes: names }: Pick<Standby, "id" | "volumes">,
   { nodeId, step }: { readonly nodeId: NodeId; readonly step: StandbyStep },
   signal: AbortSignal,
 ): Promise<unknown> {

@@ -11,7 +11,7 @@ import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import type { Standby } from "../../../../model/volume/standby.ts";
+import { findService, type Standby } from "../../../../model/volume/standby.ts";
 import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
@@ -22,8 +22,8 @@ import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import type { RefreshResult } from "../commands.ts";
-import { findService } from "../placement.ts";
 import { findVersionProblem, getNodeName } from "../replica.ts";
+import { isReader } from "../sharing.ts";
 import { getPauseDebtMs } from "../status.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
@@ -79,6 +79,19 @@ export class Refresh {
     if (this.#standby.error !== undefined) await this.#note({ isFinished: true });
   }
 
+  /** Repeats only the checks that follow the copy. */
+  async recheckTask(signal: AbortSignal): Promise<void> {
+    // `#checkTask` stores the error in the result, unless the check was interrupted.
+    const hasPassed = await this.#checkTask(signal).then(
+      () => true,
+      () => false,
+    );
+    const { taskError, isTargetFailure = false } = this.#result;
+    if (!hasPassed && taskError === undefined) return;
+    const event = { kind: "taskChecked", isTargetFailure, ...(taskError !== undefined && { taskError }) } as const;
+    await this.#port.submit({ kind: "noteStandby", standbyId: this.#standby.id, event }, signal);
+  }
+
   async #copy(signal: AbortSignal): Promise<void> {
     const { clock } = this.#port;
     const { from, to, serviceId } = this.#standby;
@@ -95,8 +108,8 @@ export class Refresh {
     }
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
     const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source }));
-    // Another node would not accept an empty volume either.
-    const baseId = await (source.volumes.some(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
+    // Another node would not accept empty volumes either.
+    const baseId = await (source.volumes.every(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
     const { maxPauseMs } = this.#policy;
     const { pausedMs, error } = parseCaptureReport(
@@ -165,7 +178,8 @@ export class Refresh {
   #requireSource(): void {
     const view = this.#port.view();
     const problem =
-      findVersionProblem(view, this.#standby.from) ?? findSourceProblem(view, this.#service, this.#standby);
+      findVersionProblem(view, this.#standby.from) ??
+      findSourceProblem(view, this.#service, this.#standby, (task, name) => isReader(view, task, name));
     if (problem !== undefined) throw new Error(problem);
   }
 

@@ -1,3 +1,4 @@
+import { asId, type NodeId } from "../../../../base/id.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 
@@ -5,9 +6,11 @@ import type { IndexedView } from "../../../store/reads.ts";
 export function createStandbyController(port: LeaderPort): Controller {
   return {
     name: "standby copies",
-    watches: ({ table }) =>
-      table === "standby" || ((table === "service" || table === "node" || table === "volume") && isInUse(port.view())),
-    plan: planLazily(isInUse, async () => {
+    watches: ({ table, id }) =>
+      table === "standby" ||
+      ((table === "node" || table === "volumeReport") && hasStandbyFiles(port.view(), asId(id))) ||
+      ((table === "service" || table === "node" || table === "volume") && isInUse(port.view())),
+    plan: planLazily(isNeeded, async () => {
       const { planStandbyJobs } = await import("./planner.ts");
       return (context) => planStandbyJobs(port, context);
     }),
@@ -16,4 +19,12 @@ export function createStandbyController(port: LeaderPort): Controller {
 
 function isInUse(view: IndexedView): boolean {
   return view.has("service", "trait", "standby") || [...view.standbys()].length > 0;
+}
+
+function isNeeded(view: IndexedView): boolean {
+  return isInUse(view) || [...view.nodes()].some(({ id }) => hasStandbyFiles(view, id));
+}
+
+function hasStandbyFiles(view: IndexedView, id: NodeId): boolean {
+  return view.volumeReport(id)?.standbyIds !== undefined;
 }

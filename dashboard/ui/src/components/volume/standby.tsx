@@ -1,6 +1,13 @@
 import { CircleCheck, CircleX, LifeBuoy, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { describeFailover, describeStandby, getFailoverPath, getFailoverQuery } from "../../../../../client/standby.ts";
+import {
+  describeFailover,
+  describeKeptCopies,
+  describeStandby,
+  formatSource,
+  getFailoverPath,
+  getFailoverQuery,
+} from "../../../../../client/standby.ts";
 import { capitalize } from "../../../../../client/text/table.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { ServiceFailover, StandbyStatus } from "../../../../../model/api/volume-responses.ts";
@@ -44,7 +51,7 @@ function StandbyBanner({
   readonly service: LiveService;
   readonly status: StandbyStatus;
 }): ReactNode {
-  const { Slot, Source, Copy, IsSourceLost } = status;
+  const { Slot, Copy, IsSourceLost } = status;
   const isHealthy = Copy !== undefined && status.Error === undefined && !IsSourceLost;
   const hasReplicas = (service.replicas ?? 1) > 1;
   const query = new URLSearchParams(getFailoverQuery(status));
@@ -63,8 +70,8 @@ function StandbyBanner({
     >
       {IsSourceLost && (
         <ul className="effects">
-          <li>Make sure that {Source.Hostname} is off, or that no client can reach it.</li>
-          <li>If {Source.Hostname} returns, its task is stopped, and its data is kept as an old copy.</li>
+          <li>Make sure that {formatSource(status)} is off, or that no client can reach it.</li>
+          <li>If {formatSource(status)} returns, its task is stopped, and its data is kept as an old copy.</li>
         </ul>
       )}
     </Action>
@@ -77,6 +84,9 @@ function StandbyBanner({
       actions={action}
     >
       <p>{capitalize(describeStandby(status))}.</p>
+      {describeKeptCopies(status).map((text) => (
+        <p key={text}>{text}.</p>
+      ))}
     </Banner>
   );
 }

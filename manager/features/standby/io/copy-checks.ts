@@ -1,0 +1,63 @@
+import type { NodeId } from "../../../../base/id.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import type { NodeQuery } from "../../../../model/node/query.ts";
+import { standbyCopyQuery, standbyStorageQuery } from "../../../../model/parse/node-queries.ts";
+import { isSame } from "../../../../model/service/spec-equality.ts";
+import { isComplete } from "../../../../model/volume/standby.ts";
+import { type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
+import { runQuery } from "../../../io/controller/node-operations.ts";
+import { applyCopyReport, isDiscarded } from "../reports.ts";
+import { isConnected, runStep } from "./port.ts";
+
+/** A volume report shows only that a standby's volume exists, so the leader polls for the state of its files. */
+const repeatMs = 5_000;
+const timeoutMs = 30_000;
+
+/** Lists a job for each copy that a connected node has reported, or is expected to have. */
+export function listCopyChecks(port: LeaderPort, view: View): readonly Job[] {
+  const expected = Map.groupBy([...view.standbys()].filter(isComplete), ({ to }) => to);
+  return [...view.nodes()].flatMap(({ id: nodeId }) => {
+    const reportedIds = (view.volumeReport(nodeId)?.standbyIds ?? []).filter((id) => !needsNoCheck(view, id, nodeId));
+    const ids = new Set([...reportedIds, ...(expected.get(nodeId) ?? []).map(({ id }) => id)]);
+    if (ids.size === 0 || !isConnected(port, nodeId)) return [];
+    return [...ids].map((id) => ({
+      key: `check/${nodeId}/${id}`,
+      repeatMs,
+      failure: "failed to check a standby copy",
+      logFields: { id, nodeId },
+      run: (signal: AbortSignal) => checkCopy(port, id, nodeId, signal),
+    }));
+  });
+}
+
+/** Whether the node's files are the snapshot of a source, or are already being deleted. */
+function needsNoCheck(view: View, id: string, nodeId: NodeId): boolean {
+  const standby = view.standby(id);
+  return standby?.from === nodeId || (standby?.to === nodeId && isDiscarded(standby));
+}
+
+async function checkCopy(port: LeaderPort, standbyId: string, nodeId: NodeId, signal: AbortSignal): Promise<void> {
+  const send = <Reply>(query: NodeQuery<string, Reply>) =>
+    runWithTimeout(port.clock, timeoutMs, signal, (timeout) =>
+      runQuery(port, nodeId, { query, request: standbyId }, timeout),
+    );
+  const before = port.view().standby(standbyId);
+  const isReported = port.view().volumeReport(nodeId)?.standbyIds?.includes(standbyId) === true;
+  const storage = isReported ? await send(standbyStorageQuery) : undefined;
+  // The reply may be from before a refresh or a failover.
+  const standby = port.view().standby(standbyId);
+  if (!isSame(standby, before)) return;
+  if (storage?.copy !== undefined) {
+    const report = { standbyId, nodeId, copy: storage.copy };
+    if (applyCopyReport(port.view(), report, port.clock.now()) !== undefined)
+      await port.submit({ kind: "reportStandbyCopy", ...report }, signal);
+  } else if (standby?.to === nodeId) {
+    const { capturedAt, isMissing = false, isInstalling } = standby;
+    if (capturedAt === undefined || isInstalling === true) return;
+    // An older node has the copy without reporting it.
+    const hasCopy = storage === undefined && (await send(standbyCopyQuery));
+    if (hasCopy === isMissing)
+      await port.submit({ kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy, capturedAt } }, signal);
+  } else if (storage !== undefined && standby?.from !== nodeId)
+    await runStep(port, { id: standbyId, volumes: [] }, { nodeId, step: { kind: "remove" } }, signal);
+}

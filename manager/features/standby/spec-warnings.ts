@@ -1,0 +1,100 @@
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { ServiceId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { lacksCapability } from "../../../model/compat/capabilities.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import { getHostname, getNodeName } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { getServingService } from "../../../model/release/hold.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standby.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { getDemand } from "../../../scheduler/load.ts";
+import { listWritableSources } from "./sharing.ts";
+
+/** Returns the obstacles to standby copies that follow from a new spec, so that a deploy can print them. */
+export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | undefined): readonly string[] {
+  const sources = getNodeVolumeSources(spec.TaskTemplate);
+  const others = [...new Set(sources.flatMap((source) => [...view.servicesMounting(source)]))]
+    .filter((other) => other.id !== id && other.removedAt === undefined)
+    .map((other) => getServingService(other).spec);
+  const warnings = others.flatMap((other) => {
+    // The caller may not have access to other stacks.
+    const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];
+    const own = { spec, name: `service ${spec.Name}` };
+    const sharer = { spec: other, name: isVisible ? `service ${other.Name}` : "a service of another stack" };
+    return [describeWriter(view, own, sharer), describeWriter(view, sharer, own)];
+  });
+  if (id === undefined) warnings.push(describeUnusedCopy(view, spec));
+  const policy = getStandbyPolicy(spec);
+  if (policy !== undefined) warnings.push(describeMissingNode(view, spec), describeSlowHealthCheck(spec, policy));
+  return [...new Set(warnings.filter((warning) => warning !== undefined))];
+}
+
+interface NamedSpec {
+  readonly spec: ServiceSpec;
+  readonly name: string;
+}
+
+function describeWriter(view: View, owner: NamedSpec, writer: NamedSpec): string | undefined {
+  const { Mode, TaskTemplate } = writer.spec;
+  // A job only delays a refresh.
+  const keepsRunning = Mode.Global !== undefined || (Mode.Replicated?.Replicas ?? 0) > 0;
+  if (getStandbyPolicy(owner.spec) === undefined || !keepsRunning) return undefined;
+  const sources = getNodeVolumeSources(owner.spec.TaskTemplate).filter((source) => !/\{\{.*Service/s.test(source));
+  const shared = listWritableSources(TaskTemplate).find((source) => sources.includes(source));
+  const mayShareNode = [...view.nodes()].some((node) => isAllowed(owner.spec, node) && isAllowed(writer.spec, node));
+  if (shared === undefined || !mayShareNode) return undefined;
+  return `the standby copy of ${owner.name} cannot be refreshed while ${writer.name} can write to volume ${shared}: make that mount read-only`;
+}
+
+function isAllowed({ TaskTemplate }: NamedSpec["spec"], node: Node): boolean {
+  return satisfiesConstraints(getConstraints(TaskTemplate), node);
+}
+
+function describeMissingNode(view: View, spec: ServiceSpec): string | undefined {
+  const subject = `service ${spec.Name} cannot have a standby copy`;
+  const perNode = getNodeVolumeSources(spec.TaskTemplate).find((source) => /\{\{.*Node\.(ID|Hostname)/s.test(source));
+  if (perNode !== undefined)
+    return `${subject}, because the name of volume ${perNode} depends on the node: rename the volume`;
+  const active = [...view.nodes()].filter(
+    (node) => node.spec.Availability === "active" && node.status.state !== "down",
+  );
+  if (active.length < 2) return `service ${spec.Name} needs a second active node for its standby copy`;
+  const allowed = active.filter((node) => isAllowed(spec, node));
+  if (allowed.length < 2)
+    return `${subject}, because its constraints match fewer than two active nodes: change the constraints`;
+  const { memoryBytes, nanoCpus } = getDemand(spec.TaskTemplate, []);
+  const large = allowed.filter(
+    ({ description }) => !description || (description.memoryBytes >= memoryBytes && description.nanoCpus >= nanoCpus),
+  );
+  if (large.length < 2)
+    return `${subject}, because its reservations fit on fewer than two nodes: lower the reservations`;
+  const older = large.filter((node) => lacksCapability(node, "standby"));
+  if (large.length - older.length < 2)
+    return `${subject} until you upgrade Skein on ${older.map(getHostname).join(", ")}`;
+  const shared = getNodeVolumeSources(spec.TaskTemplate).find((source) => !source.includes("{{"));
+  if (shared === undefined || (spec.Mode.Replicated?.Replicas ?? 1) < large.length) return undefined;
+  return `${subject} while its replicas use volume ${shared} on every node: add a node, or use one volume per slot, such as data-{{.Task.Slot}}`;
+}
+
+const defaultHealthIntervalMs = 30_000;
+
+/** The source lets one health check finish between two pauses. */
+function describeSlowHealthCheck({ Name, TaskTemplate }: ServiceSpec, policy: StandbyPolicy): string | undefined {
+  const check = TaskTemplate.ContainerSpec.Healthcheck;
+  if (check === undefined || check.Test?.[0] === "NONE") return undefined;
+  const intervalMs = (check.Interval ?? 0) / 1e6 || defaultHealthIntervalMs;
+  if (intervalMs <= policy.intervalMs) return undefined;
+  return `the standby copy of service ${Name} is refreshed only once per health check (every ${formatWaitTime(intervalMs)}): shorten the health check interval, or raise skein.standby`;
+}
+
+/** A cluster that was rebuilt without a recent state backup has the copy, but no record of the lost volumes. */
+function describeUnusedCopy(view: View, { Name, Labels, TaskTemplate }: ServiceSpec): string | undefined {
+  const names = getNodeVolumeSources(TaskTemplate);
+  const copy = listUnownedStandbys(view, names, Labels[stackLabel]).find(({ from }) => from === unknownOrigin.from);
+  if (copy === undefined) return undefined;
+  return `${getNodeName(view, copy.to)} has a standby copy of volume ${names.join(", ")} from ${new Date(copy.capturedAt).toISOString()}: to use that data, run "skein service failover ${Name} --copy ${copy.id}"`;
+}
