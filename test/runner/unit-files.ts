@@ -44,7 +44,7 @@ function getProject(file: string, source: string): Project {
   if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
-  if (/^test\/model\/(model|faults\/faults|storage\/copies)\.test\.ts$/.test(file)) return "sync";
+  if (/^test\/model\/(model|faults\/faults|stacks\/stacks|storage\/copies)\.test\.ts$/.test(file)) return "sync";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
   return integration.test(file) ? "integration" : "component";
 }
