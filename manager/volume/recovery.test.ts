@@ -44,3 +44,20 @@ test.each([
   };
   expect(formatLostDataHint(state, lost)).toMatch(order);
 });
+
+test("recommends a standby copy without a service only within its stack", () => {
+  const { state, now } = moveThrough("w1", "kill w1").world;
+  state.standbys = () => [
+    { id: "found", serviceId: "gone", stack: "shop", volumes: ["data"], from: "w1", to: "w2", capturedAt: now },
+  ];
+  const getHint = (stack: string) =>
+    formatLostDataHint(state, {
+      names: ["data"],
+      hostname: "w1",
+      serviceName: "db",
+      labels: { "com.docker.stack.namespace": stack },
+      slot: 1,
+    });
+  expect(getHint("shop")).toMatch(/failover db --copy found.*older data on m1/);
+  expect(getHint("blog")).not.toContain("failover");
+});

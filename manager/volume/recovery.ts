@@ -7,7 +7,7 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { getOldCopy, getReservation, mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import { isComplete } from "../../model/volume/standby.ts";
+import { isComplete, listUnownedStandbys } from "../../model/volume/standby.ts";
 import {
   findLatestVolumeNode,
   followsVolumes,
@@ -48,6 +48,7 @@ function listRecoveries(view: View, lost: LostData): readonly Recovery[] {
   return [
     ...spares.map((spare) => ({ dataAt: spare.dataAt, advice: formatSpareCopyHint(view, lost, spare) })),
     ...listStandbyRecoveries(view, lost),
+    ...listUnownedRecoveries(view, lost),
     ...listBackupRecoveries(view, lost),
   ].sort((left, right) => right.dataAt - left.dataAt);
 }
@@ -155,6 +156,14 @@ function listStandbyRecoveries(view: View, lost: LostData): readonly Recovery[] 
   });
 }
 
-function formatFailoverHint(serviceName: string, slotFlag: string): string {
-  return `switch to the standby copy with "skein service failover ${serviceName}${slotFlag}"`;
+/** A standby copy has no service after a state restore, or after its service was removed. */
+function listUnownedRecoveries(view: View, { names, labels, serviceName, slot }: LostData): readonly Recovery[] {
+  const [newest] = listUnownedStandbys(view, names, labels[stackLabel]);
+  if (newest === undefined) return [];
+  const flags = `${formatSlotFlag(view.serviceByName(serviceName), slot)} --copy ${newest.id}`;
+  return [{ dataAt: newest.capturedAt, advice: formatFailoverHint(serviceName, flags) }];
+}
+
+function formatFailoverHint(serviceName: string, flags: string): string {
+  return `switch to the standby copy with "skein service failover ${serviceName}${flags}"`;
 }

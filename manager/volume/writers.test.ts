@@ -67,3 +67,12 @@ test("does not warn about readers, jobs or disposable data", () => {
   Object.assign(reader.TaskTemplate.ContainerSpec.Mounts[0], { ReadOnly: true });
   for (const spec of [reader, ...others]) expect(getWriterWarnings(state, spec, undefined)).toEqual([]);
 });
+
+test("creates a renamed database only after the old service was removed, and starts it once the old task has stopped", () => {
+  const scenario = start(postgres);
+  const create = `create new ${stack} ${postgres}`;
+  expect(scenario.run(create)).toContain("--prune");
+  scenario.run("rm db");
+  expect(scenario.run(create)).toContain("waiting for the removed service db");
+  expect(scenario.run("work")).toContain("new.1a running on m1");
+});

@@ -17,15 +17,6 @@ import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint
  * volume affinity would start the renamed server next to the old server, on the same files.
  */
 
-/** Returns the services in `leftovers` that one of the specs replaces under another name. */
-export function listRenamedWriters(
-  view: View,
-  specs: readonly ServiceSpec[],
-  leftovers: readonly Service[],
-): readonly Service[] {
-  return leftovers.filter((old) => specs.some((spec) => findRenamedMount(view, spec, old) !== undefined));
-}
-
 /** `leftovers` are the stack's services that are no longer in its compose file, and that the deploy does not remove. */
 export function rejectRenamedWriters(view: View, specs: readonly ServiceSpec[], leftovers: readonly Service[]): void {
   for (const old of leftovers)

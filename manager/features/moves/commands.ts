@@ -70,7 +70,11 @@ export const commands: CommandTable<MoveCommand> = {
       },
     ],
     access: ({ id }, caller, rows) => requireMovableVolumes(caller, requireService(rows, id), rows),
-    audit: { table: "service", action: "service move", getDetails: describeTargetNode },
+    audit: {
+      table: "service",
+      action: ({ isDryRun }) => (isDryRun ? "service move --dry-run" : "service move"),
+      getDetails: describeTargetNode,
+    },
     apply: moveService,
   },
   cancelMove: {

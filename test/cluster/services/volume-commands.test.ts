@@ -57,7 +57,7 @@ test("shows the effects of use and forget without changing a copy", async () => 
     /switch to volume db_data on w2.*abandon volume db_data on w1/s,
   );
   expect(await getStates()).toEqual(["w1 current", "w2 current"]);
-  expect((await cli("audit")).stdout).not.toMatch(/volume (use|forget)|service move/);
+  expect((await cli("audit")).stdout).not.toMatch(/volume (use|forget)|service move (?!--dry-run)/);
 });
 
 test("removes nothing if one of the volumes is a current copy", async () => {
