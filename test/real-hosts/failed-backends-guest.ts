@@ -24,6 +24,7 @@ import { buildVipRules } from "../../overlay-net/nft/vip-rules.ts";
 
 const [live, dead, virtualIp] = ["10.200.2.10", "10.200.3.10", "10.200.9.9"];
 const setup = `
+  echo 3 >/proc/sys/net/ipv4/tcp_syn_retries
   ip netns add peer
   ip link add mesh0 address ${getMeshMac(1)} up type veth peer name eth0 address ${getMeshMac(2)} netns peer
   ip address add 10.200.1.1/16 dev mesh0; ip neighbour add ${dead} lladdr ${getMeshMac(3)} dev mesh0
@@ -45,10 +46,13 @@ const desired: DesiredDataPlane = {
 };
 const service = { address: virtualIp, backends: backends.map(({ address }) => ({ address })) };
 
-/** Returns how many of 200 connections succeed within four attempts, and the socket of one of them. */
+/**
+ * Returns how many of 200 connections succeed within four attempts, and the socket of one of them. The kernel limits the
+ * attempts, because a deadline would depend on the speed of the emulated CPU.
+ */
 async function connectMany(host: string) {
   const sockets = Array.from({ length: 200 }, () => connect(80, host));
-  await Promise.allSettled(sockets.map((socket) => once(socket, "connect", { signal: AbortSignal.timeout(9_000) })));
+  await Promise.allSettled(sockets.map((socket) => once(socket, "connect")));
   const open = sockets.filter(({ readyState }) => readyState === "open");
   for (const socket of sockets) if (socket !== open[0]) socket.destroy();
   console.log(`${host}: ${open.length} of 200 connections succeeded`);
@@ -74,7 +78,8 @@ for (const [place, host, rules, rejectingRules] of [
   await stack.nft(rules);
   await stack.nft(buildRetryRules(place));
   const { count, socket } = await connectMany(host);
-  assert(count > 150, "too few connections were balanced again");
+  // Each attempt selects one of the two backends at random, so one connection in 16 fails.
+  assert(count > 170, "too few connections were balanced again");
   const failure = once(socket.resume(), "error", { signal: AbortSignal.timeout(30_000) });
   await stack.nft(rejectingRules);
   await runConnectionActions({ desired, actions: [{ do: "challenge", address: live }] }, new Map(), console.log);

@@ -19,12 +19,12 @@ test("retries and resets connections on the oldest supported kernel", async () =
     output: { file: `${directory}/guest.mjs` },
   });
   await cp(`${repositoryRoot}/node_modules/@koromix`, `${directory}/node_modules/@koromix`, { recursive: true });
-  const script = `${process.execPath} ${directory}/guest.mjs; exec cat`;
+  const script = `${process.execPath} ${directory}/guest.mjs; echo "guest exited"; exec cat`;
   const vm = await startVm({ kernel, script, directories: [directory, dirname(process.execPath)] });
   onTestFinished(() => vm.cutPower());
   await until(
     { what: "the checks in the VM", timeoutMs: 600_000, everyMs: 1_000 },
-    async () => !vm.isRunning || /all checks passed.*\n/.test(vm.output),
+    async () => !vm.isRunning || vm.output.includes("guest exited"),
   );
   expect(vm.output).toContain("all checks passed on Linux 5.10.");
 });
