@@ -21,8 +21,9 @@ export function isOutdated(task: Task, service: ConfiguredService, view: View): 
     task.spec.ForceUpdate >= desired.ForceUpdate &&
     isSame(toComparableSpec(task.spec, desired), toComparableSpec(desired, desired)) &&
     hasPorts(task, service.endpoint.ports);
+  if (!differsOnlyInPlacement) return true;
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-  if (!differsOnlyInPlacement || node === undefined) return true;
+  if (node === undefined) return true;
   return !satisfiesConstraints(getConstraints(desired), node) || !matchesPlatform(desired, node);
 }
 
