@@ -171,6 +171,11 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Print the merged and interpolated Compose file",
         async () => (await import("./stack/config.ts")).config,
       ),
+      history: entry("List the revisions of a stack", async () => (await import("./stack/history.ts")).history),
+      rollback: entry(
+        "Restore an earlier revision of a stack",
+        async () => (await import("./stack/rollback.ts")).rollback,
+      ),
       ls: entry("List stacks", async () => (await import("./stack/list.ts")).list, ["list"]),
       ps: entry("List the tasks in a stack", async () => (await import("./stack/tasks.ts")).tasks),
       logs: entry("Fetch the logs of a stack", async () => (await import("./stack/logs.ts")).logs),

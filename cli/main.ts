@@ -9,10 +9,18 @@ import { run } from "./run.ts";
 /** Entry point of the `skein` CLI. */
 const interruptController = new AbortController();
 const interruptGracePeriodMs = 500;
-process.once("SIGINT", () => {
-  interruptController.abort(new Error("interrupted"));
-  setTimeout(() => process.exit(130), interruptGracePeriodMs).unref(); // Exit even if a pending call cannot be aborted.
-});
+let interruptExitCode = 130;
+// CI systems cancel a job with SIGTERM. As for Ctrl-C, the command reports what happens to its operation.
+for (const [signal, exitCode] of [
+  ["SIGINT", 130],
+  ["SIGTERM", 143],
+] as const) {
+  process.once(signal, () => {
+    interruptExitCode = exitCode;
+    interruptController.abort(new Error("interrupted"));
+    setTimeout(() => process.exit(exitCode), interruptGracePeriodMs).unref(); // Exit even if a pending call cannot be aborted.
+  });
+}
 
 // The shell is blocked until the completion exits, even if the daemon does not respond.
 const completionTimeoutMs = 3_000;
@@ -32,7 +40,7 @@ const command = run(process.argv.slice(2), {
 
 // Top-level `await` is unavailable because the CLI is bundled as CommonJS.
 void command.then((code) => {
-  process.exitCode = code;
+  process.exitCode = code === 130 ? interruptExitCode : code;
 });
 
 /**

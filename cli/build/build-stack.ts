@@ -6,6 +6,7 @@ import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
 import { CliError } from "../../client/error.ts";
+import { enforceStrict } from "../../client/stack/warnings.ts";
 import { withTag } from "../../client/text/image.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
@@ -19,6 +20,7 @@ export interface BuildOptions {
   /** If true, the images are built but not pushed. */
   readonly isDryRun: boolean;
   readonly skipsBuild: boolean;
+  readonly strict?: boolean | undefined;
 }
 
 /** The built images, keyed by normalized image name. */
@@ -29,11 +31,13 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   const { stack } = options;
   const { compose } = loaded;
   const stored = await listStoredImages(context.api, stack);
-  const builds = mergeBuilds(
-    listBuilds(loaded, stack).filter((build) => shouldBuild(context, build, { ...options, stored })),
-  );
+  const declared = listBuilds(loaded, stack);
+  const selected = declared.filter((build) => shouldBuild(context, build, { ...options, stored }));
+  const builds = mergeBuilds(selected);
   for (const build of builds) checkBuild(build, compose);
   throwIfErrors(loaded.diagnostics);
+  // Each build that was skipped without --no-build has printed a warning.
+  if (!options.skipsBuild) enforceStrict(options, declared.length - selected.length);
   const images = new Map<string, PinnedImage>();
   if (builds.length === 0 || stored instanceof ApiError) return images;
   const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);

@@ -29,7 +29,7 @@ async function run(...args: string[]): Promise<readonly string[]> {
 }
 
 /** Without `hasOrder`, the specs are those that older versions created for the file with `depends_on`. */
-async function deploy(hasOrder = true, image = "app:1"): Promise<void> {
+function writeFile(hasOrder = true, image = "app:1"): void {
   const after = (name: string): object => (hasOrder ? { depends_on: [name] } : {});
   const services = {
     app: { image, ...after("migrate") },
@@ -38,7 +38,19 @@ async function deploy(hasOrder = true, image = "app:1"): Promise<void> {
     proxy: { image: "proxy:1", ...after("app") },
   };
   writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+}
+
+async function deploy(hasOrder = true, image = "app:1"): Promise<void> {
+  writeFile(hasOrder, image);
+  // With an older manager, a detached deploy creates all services while the job is still running.
+  cluster.describeManager({ hasStackRevisions: false });
   await run("stack", "deploy", "-d", "--resolve-image=never", "shop");
+}
+
+async function deployRevision(): Promise<void> {
+  writeFile();
+  cluster.describeManager({ hasStackRevisions: true });
+  await run("stack", "deploy", "--resolve-image=never", "shop");
 }
 
 const getService = (key: string) => cluster.world.state.serviceByName(`shop_${key}`);
@@ -57,6 +69,8 @@ test("stops dependents first and starts them last, and neither they nor a deploy
   expect([...cluster.world.state.tasks()].filter(({ status }) => status.state === "running")).toHaveLength(3);
   await run("stack", "stop", "-d", "shop");
   await deploy();
+  await run("stack", "stop", "-d", "shop");
+  await deployRevision();
   expect(getService("migrate")?.jobIteration).toBe(0);
 });
 
@@ -102,18 +116,21 @@ test("names the node that is down when a stop cannot be confirmed, and `--detach
   expect(isStopped(getService("db")?.spec ?? { Labels: {} })).toBe(true);
 });
 
-test("records the order of an older stack without restarting a task, rerunning a job or losing the rollback", async () => {
-  await deploy(false, "app:0");
-  await deploy(false);
-  completeJob();
-  const before = listTaskIds();
-  await deploy();
-  expect(listTaskIds()).toEqual(before);
-  expect(getService("migrate")?.jobIteration).toBe(0);
-  expect(getService("app")?.spec.Labels[dependsOnLabel]).toBe("db,migrate");
-  await run("service", "rollback", "-d", "shop_app");
-  expect(getService("app")?.spec.TaskTemplate.ContainerSpec.Image).toBe("app:0");
-});
+test.each([deploy, deployRevision])(
+  "records the order of an older stack without restarting a task, rerunning a job or losing the rollback (%#)",
+  async (redeploy) => {
+    await deploy(false, "app:0");
+    await deploy(false);
+    completeJob();
+    const before = listTaskIds();
+    await redeploy();
+    expect(listTaskIds()).toEqual(before);
+    expect(getService("migrate")?.jobIteration).toBe(0);
+    expect(getService("app")?.spec.Labels[dependsOnLabel]).toBe("db,migrate");
+    await run("service", "rollback", "-d", "shop_app");
+    expect(getService("app")?.spec.TaskTemplate.ContainerSpec.Image).toBe("app:0");
+  },
+);
 
 test.each([
   ["stack", "start", "shop"],
@@ -161,7 +178,8 @@ test.each([
   expect([exitCode, stderr]).toEqual([130, expect.stringContaining(hint)]);
 });
 
-test("reports that pruning is unfinished when `stack deploy --prune` is interrupted", async () => {
+test("reports that pruning is unfinished when `stack deploy --prune` to an older manager is interrupted", async () => {
+  cluster.describeManager({ hasStackRevisions: false });
   writeFileSync(join(directory, "compose.yml"), "services: { db: { image: db } }");
   cluster.pauseTasks();
   const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };

@@ -5,28 +5,31 @@ import { checkStack } from "../../client/compose/convert/validate-stack.ts";
 import type { LoadResult } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { CliError } from "../../client/error.ts";
-import { listStackServices } from "../../client/stack/deploy-services.ts";
-import { deployStack, type StackRequest } from "../../client/stack/deploy-stack.ts";
+import { deployStack } from "../../client/stack/deploy-stack.ts";
 import { findNodePaths, readMountState } from "../../client/stack/mount-state.ts";
+import type { StackRequest } from "../../client/stack/request.ts";
+import { listStackServices } from "../../client/stack/services.ts";
+import { enforceStrict } from "../../client/stack/warnings.ts";
 import type { Info } from "../../model/api/responses.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import type { BuildOptions, BuiltImages } from "../build/build-stack.ts";
 import { type Context, command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
-import { waitFlags } from "../service/spec/flags.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 import { openProjectFiles } from "./project-files.ts";
+import { revisionFlags } from "./revision-flags.ts";
 import { isViewer } from "./viewer.ts";
 
 const flags = {
-  ...waitFlags,
+  ...revisionFlags,
   ...composeFlags,
-  "dry-run": boolFlag("Show what would be created, updated, restarted or removed without making changes"),
+  atomic: boolFlag("Roll the whole stack back to its last successful revision if the deploy fails"),
   "no-build": boolFlag("Do not build images; use previously pushed images or pull them from a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
   "resolve-image": stringFlag(
     'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
   ),
+  strict: boolFlag("Fail before the stack changes if there are warnings"),
   "with-registry-auth": boolFlag("Send registry credentials to the nodes that pull the images"),
 };
 
@@ -34,8 +37,8 @@ export const deploy = command({
   usage: "stack deploy [OPTIONS] [STACK]",
   summary: "Deploy a new stack or update an existing stack",
   about:
-    "Create or update a stack from a Compose file, starting services in depends_on order. Unlike 'docker stack deploy', this command waits until all services " +
-    "are running and stable, and exits with code 1 if they do not converge. Use -d to exit immediately. " +
+    "Submit a Compose file as a new stack revision. The managers validate the whole revision, and apply it in depends_on order, even if this command is interrupted. " +
+    "Unlike 'docker stack deploy', this command waits until all services are running and stable, and exits with code 1 if the revision fails or a newer deploy supersedes it. " +
     "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
     "file. If the file is unchanged, nothing is restarted except failed jobs. If the content of a secret or config has changed, the services that " +
@@ -47,7 +50,7 @@ export const deploy = command({
       "Merge two files and remove services that are no longer defined",
     ],
   ],
-  next: "run 'skein stack ps STACK' to list the tasks, or 'skein stack config -c FILE' to view the resolved file",
+  next: "run 'skein stack ps STACK' to list the tasks, or 'skein stack history STACK' to list the revisions",
   flags,
   arguments: { min: 0, max: 1 },
   run: async (context, values, [input]) => {
@@ -65,6 +68,7 @@ export const deploy = command({
     if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {
       throw new CliError(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
     }
+    enforceStrict(values, warnings.length);
     await requireManager(context.api, stack);
     if (values["dry-run"] === true && (await isViewer(context.api)))
       throw new CliError(
@@ -74,12 +78,14 @@ export const deploy = command({
       stack,
       isDryRun: values["dry-run"] === true,
       skipsBuild: values["no-build"] === true,
+      strict: values.strict,
     });
     const getRegistryAuth = (image: string): Promise<string> => getRegistryAuthHeader(image, context.environment);
     const request = {
       stack,
       compose,
       disabled,
+      strayKeyServices: loaded.strayKeyServices,
       plan,
       options: values,
       builtImages: builds,
@@ -139,10 +145,7 @@ async function buildImages(context: Context, loaded: LoadResult, options: BuildO
 
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
   const { previewStack } = await import("../../client/stack/preview.ts");
-  for (const { effect, kind, name, details } of await previewStack(context, request)) {
-    context.terminal.printLine(
-      `${effect.padEnd(8)}${kind} ${name}${details.length > 0 ? `: ${details.join(", ")}` : ""}`,
-    );
-  }
+  const { formatChange } = await import("../../client/stack/changes.ts");
+  for (const change of await previewStack(context, request)) context.terminal.printLine(formatChange(change));
   return 0;
 }

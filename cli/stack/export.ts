@@ -1,7 +1,7 @@
 import { exportCompose } from "../../client/compose/export/stack.ts";
 import { CliError } from "../../client/error.ts";
-import { listStackServices } from "../../client/stack/deploy-services.ts";
 import { fetchReferencedNetworks } from "../../client/stack/networks.ts";
+import { listStackServices } from "../../client/stack/services.ts";
 import { command } from "../command.ts";
 import { isViewer } from "./viewer.ts";
 

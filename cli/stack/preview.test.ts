@@ -77,7 +77,8 @@ test("a dry run predicts the outcome of a deploy", async () => {
     "remove service shop_web: not in the file",
     "keep network shop_default",
     "create config shop_site.3: new content",
-    "remove config shop_site: superseded by newer versions",
+    // The history keeps the first version.
+    ...(Cluster.hasOlderManager ? ["remove config shop_site: superseded by newer versions"] : []),
   ]);
   expect(await deploy({ ...other, networks: { default: { internal: true } } }, "--dry-run")).toContain(
     "keep network shop_default: differs from the file, but networks cannot be changed",

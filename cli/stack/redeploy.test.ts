@@ -171,16 +171,23 @@ describe("--prune", () => {
   };
   const all = ["shop_back", "shop_extra", "shop_front", "shop_key", "shop_site", "shop_site.2"];
 
-  test("removes unused networks, secrets and configs, as --dry-run predicts", async () => {
+  test("removes the networks, secrets and configs that no revision needs, as --dry-run predicts", async () => {
     await deploy("skein", before);
     const plan = await deploy("skein", after, "--prune", "--dry-run");
     expect(plan.match(/^remove .*/gm)).toEqual([
-      "remove secret shop_key: unused",
-      "remove config shop_extra: unused",
       "remove network shop_back: unused",
+      ...(Cluster.hasOlderManager ? ["remove secret shop_key: unused", "remove config shop_extra: unused"] : []),
     ]);
     await deploy("skein", after, "--prune");
-    expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
+    const rollbackFiles = Cluster.hasOlderManager ? [] : ["shop_extra", "shop_key"];
+    expect(names()).toEqual([...rollbackFiles, "shop_front", "shop_site", "shop_site.2"].sort());
+    for (let version = 2; version <= 12; version += 1)
+      await deploy(
+        "skein",
+        { ...after, services: { web: { ...after.services.web, image: `web:${version}` } } },
+        "--prune",
+      );
+    expect(names().filter((name) => rollbackFiles.includes(name))).toEqual([]);
   });
 
   test("keeps the networks, secrets and configs that an automatic rollback may need", async () => {
@@ -237,7 +244,10 @@ describe("after an update of 2 replicas has failed", () => {
     [3, "may resume the paused update", "paused"],
     [0, "ends the paused update", "completed"],
   ])("previews a deploy of %i replicas: %s", async (replicas, detail, state) => {
-    expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(detail);
+    // Unlike the client, the managers know that the update stays paused.
+    const expected =
+      state === "paused" && !Cluster.hasOlderManager ? "change service shop_web: replicas 2 → 3\n" : detail;
+    expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(expected);
     await deploy("skein", file("app:2", replicas));
     expect(getState()).toBe(state);
   });

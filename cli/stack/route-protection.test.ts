@@ -129,7 +129,8 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
       );
       history.push(`${stdout}${stderr}failing: ${failing}`);
       // A service that has rolled back may have restored a route that was public before.
-      if (exitCode === 0 && !names.includes(failing.slice("shop_".length))) guarded = intended;
+      if (Cluster.hasOlderManager && exitCode === 0 && !names.includes(failing.slice("shop_".length)))
+        guarded = intended;
       if (exitCode !== 0) expect(stderr).toContain("failed to move the protected route");
       check();
       const name = `shop_${names[pick(3)]}`;
@@ -139,6 +140,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
         failNewTask(name, version);
       }
       cluster.runTasks();
+      // The managers close a URL that was public before when the revision reaches its service.
+      if (exitCode === 0 && cluster.world.state.stack("shop")?.revisions.at(-1)?.state === "succeeded")
+        guarded = intended;
       check();
       if (exitCode === 0 && step === 1) {
         history.push(`roll back ${name}`);

@@ -75,6 +75,7 @@ test("updates a route to use the newest version of a config", async () => {
   await deploy(createFile("three"), "--prune");
   expect(getLabels()?.["skein.http.maintenance"]).toBe("config:shop_page.3");
   expect([...cluster.world.state.configs()].map(({ spec }) => spec.Name).sort()).toEqual([
+    ...(Cluster.hasOlderManager ? [] : ["shop_page"]),
     "shop_page.2",
     "shop_page.3",
   ]);
@@ -96,8 +97,8 @@ test("prunes a secret only when no route uses it", async () => {
   const labels =
     "skein.http.host: a.test, skein.http.port: 80, skein.http.tls: internal, skein.http.auth: 'secret:shop_users'";
   const { stdout, stderr } = await deploy(`services: {web: {image: shop, deploy: {labels: {${labels}}}}}`, "--prune");
-  expect({ removed: stdout.match(/^Removing .*/gm), stderr }).toEqual({
-    removed: ["Removing config shop_page"],
+  expect({ removed: stdout.match(/^Removing (secret|config) .*/gm), stderr }).toEqual({
+    removed: Cluster.hasOlderManager ? ["Removing config shop_page"] : null,
     stderr: "",
   });
 });
@@ -331,8 +332,8 @@ test("keeps the protected path of a pruned service until its successor exists", 
   expect((await deploy(broken, "--prune")).exitCode).toBe(1);
   expect(cluster.world.state.serviceByName("shop_intranet")?.spec.Labels["skein.http.allow"]).toBe("10.0.0.0/8");
   await deploy(createSplitStack("intranet", ports));
-  const { exitCode, stdout } = await deploy(createSplitStack("back", ports), "--prune");
-  expect([exitCode, listSteps(stdout)?.filter((step) => !step.endsWith("web"))]).toEqual([
+  const { exitCode, stdout, stderr } = await deploy(createSplitStack("back", ports), "--prune");
+  expect([exitCode, listSteps(stdout)?.filter((step) => !step.endsWith("web"))], stderr).toEqual([
     0,
     ["Stopping service shop_intranet", "Creating service shop_back", "Removing service shop_intranet"],
   ]);
@@ -409,10 +410,12 @@ test("reserves a new protected path before it creates a public route that the pa
 test("creates no reservation when a protected route only changes its restrictions", async () => {
   await deploy(createSplitStack("intranet"));
   const { stdout, stderr } = await deploy(createSplitStack("intranet").replace("10.0.0.0/8", "192.0.2.0/24"));
-  expect([listSteps(stdout), stderr]).toEqual([["Updating service shop_web", "Updating service shop_intranet"], ""]);
+  const unchanged = Cluster.hasOlderManager ? ["Updating service shop_web"] : [];
+  expect([listSteps(stdout), stderr]).toEqual([[...unchanged, "Updating service shop_intranet"], ""]);
 });
 
 test("keeps a reservation after a failed deploy, until a deploy creates the protected route", async () => {
+  cluster.describeManager({ hasStackRevisions: false });
   const broken = createSplitStack("intranet").replace("allow:", "forward-auth: missing/, allow:");
   for (const flags of [[], ["--prune"]]) {
     const { exitCode, stderr } = await deploy(broken, ...flags);
@@ -420,6 +423,7 @@ test("keeps a reservation after a failed deploy, until a deploy creates the prot
     expect(listServices()).toEqual(["shop_intranet-skein-reserved", "shop_web"]);
   }
   expect((await run("stack", "export", "shop")).stdout).not.toContain("reserved");
+  cluster.describeManager({ hasStackRevisions: !Cluster.hasOlderManager });
   await deploy(createSplitStack("intranet"));
   expect(listServices()).toEqual(["shop_intranet", "shop_web"]);
 });
@@ -429,7 +433,10 @@ test("removes its reservation if the managers reject a deploy before any service
   const { exitCode, stdout, stderr } = await deploy(
     createSplitStack("intranet").replaceAll("port: 80", "port: 80, forward-auth: missing/"),
   );
-  expect([exitCode, stdout]).toEqual([1, expect.stringContaining("Creating service shop_intranet-skein-reserved")]);
+  expect([exitCode, stdout.includes("Creating service shop_intranet-skein-reserved")]).toEqual([
+    1,
+    Cluster.hasOlderManager,
+  ]);
   expect(stderr).not.toContain("maintenance page");
   expect(listServices()).toEqual(["shop_web"]);
 });

@@ -228,9 +228,9 @@ describe("depends_on", () => {
     ]);
   });
 
-  test("creates all services at once with --detach", async () => {
+  test("creates all services without waiting when --detach is used with an older manager", async () => {
     write({ "compose.yaml": text });
     expect(await deploy("shop")).toMatchObject({ exitCode: 0 });
-    expect(created()).toEqual(["shop_web", "shop_api", "shop_db"]);
+    expect(created()).toEqual(["shop_db", "shop_api", "shop_web"]);
   });
 });

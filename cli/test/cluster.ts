@@ -3,6 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { docker } from "../../deploy/setup/docker-cli.ts";
+import type { ComponentPort } from "../../manager/api/backend.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
@@ -10,10 +11,13 @@ import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
 import type { Outcome } from "./session.ts";
 
 /** The real API on top of an in-memory leader, so that state persists between commands. */
 export class Cluster {
+  /** Whether the manager of a new cluster lacks stack revisions. */
+  static hasOlderManager = false;
   readonly #script = new ScenarioRunner();
   readonly world: TestLeader = this.#script.world;
   /** Whether tasks start as soon as they are created. */
@@ -33,10 +37,12 @@ export class Cluster {
       before: () => this.#waitAtBarrier(),
       after: () => {
         if (this.#autoStartsTasks) this.runTasks();
+        else this.#advanceStacks();
         this.#onChange();
       },
     });
     endpoint.node.route = () => ({ kind: "leader", manager });
+    this.describeManager({ hasStackRevisions: !Cluster.hasOlderManager });
   }
 
   get host(): string {
@@ -53,6 +59,15 @@ export class Cluster {
 
   /** Lets the manager report a running proxy that supports route options. */
   enableProxy(): void {
+    this.describeManager({ proxy: {}, hasRouteOptions: true });
+  }
+
+  /** Sets the registry's response for every image. */
+  resolveImages(value: object): void {
+    this.#endpoint.engine.replyTo = (path) => (path.includes("/distribution/") ? { status: 200, value } : undefined);
+  }
+
+  describeManager(fields: Partial<NodeDescription>): void {
     const id = asId<"node">("m1");
     const description = assertPresent(this.world.state.node(id)?.description, "the manager's description");
     this.world.observe({
@@ -60,14 +75,26 @@ export class Cluster {
       nodeId: id,
       state: "ready",
       message: "",
-      description: { ...description, proxy: {}, hasRouteOptions: true },
+      description: { ...description, ...fields },
     });
   }
 
   /** Starts all tasks and finishes all updates. */
   runTasks(): void {
     this.#autoStartsTasks = true;
-    for (const line of ["work", "wait 5000", "work", "wait 55000", "work"]) this.#script.run(line);
+    do {
+      for (const line of ["work", "wait 5000", "work", "wait 55000", "work"]) this.#script.run(line);
+    } while (this.#advanceStacks());
+  }
+
+  /** Does the work of the stack controller. Returns whether a stack has changed. */
+  #advanceStacks(): boolean {
+    const { state } = this.world;
+    const stacks = [...state.all("stack")];
+    for (const { id } of stacks) this.world.mustRun({ kind: "advanceStack", id });
+    const hasChanged = stacks.some((stack) => state.stack(stack.id) !== stack);
+    if (hasChanged) this.#onChange();
+    return hasChanged;
   }
 
   /** Prevents tasks from starting until `runTasks` is called. */
@@ -75,7 +102,7 @@ export class Cluster {
     this.#autoStartsTasks = false;
   }
 
-  /** Calls the listener after each command that the API submits. */
+  /** Calls the listener after each command that the API or the stack controller submits. */
   onChange(listener: () => void): void {
     this.#onChange = listener;
   }
@@ -83,6 +110,7 @@ export class Cluster {
   /** Runs one command in the syntax of the planner's scenario files. */
   play(command: string): void {
     this.#script.run(command);
+    this.#advanceStacks();
   }
 
   /** Prevents tasks from starting until `runTasks` is called. Resolves when the named service exists. */
@@ -145,6 +173,7 @@ interface SubmitHooks {
 class PlannerBackedManager extends FakeManager {
   readonly #world: TestLeader;
   readonly #hooks: SubmitHooks;
+  readonly #components = new Map<unknown, unknown>();
   constructor(world: TestLeader, hooks: SubmitHooks) {
     super();
     this.#world = world;
@@ -153,6 +182,14 @@ class PlannerBackedManager extends FakeManager {
 
   override view(): View {
     return this.#world.state;
+  }
+
+  override getComponent<Component>(create: (port: ComponentPort) => Component): Component {
+    if (!["createPartStore", "createUnrestrictedReader"].includes(create.name)) return super.getComponent(create);
+    // These components use no other part of the port.
+    const port = { view: () => this.view(), signal: new AbortController().signal } as ComponentPort;
+    if (!this.#components.has(create)) this.#components.set(create, create(port));
+    return this.#components.get(create) as Component;
   }
 
   override async submit(command: Command): Promise<CommandResult> {

@@ -328,7 +328,10 @@ describe("CLI process", () => {
     });
   });
 
-  test("exits with code 130 on Ctrl-C", async () => {
+  test.each([
+    [130, "SIGINT"],
+    [143, "SIGTERM"],
+  ] as const)("exits with code %i on %s", async (exitCode, signal) => {
     stub.state.tasks = () => [];
     const options = { cwd: tempDirectory, env: { SKEIN_HOST: stub.host } };
     const outcome = await new Promise<Outcome>((resolve) => {
@@ -336,10 +339,10 @@ describe("CLI process", () => {
         resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
       });
       child.stdout?.on("data", (text: string) => {
-        if (text.includes("web: 0/2 running")) child.kill("SIGINT");
+        if (text.includes("web: 0/2 running")) child.kill(signal);
       });
     });
-    expect(outcome.exitCode).toBe(130);
+    expect(outcome.exitCode).toBe(exitCode);
     expect(outcome.stderr).toContain("Interrupted. The operation continues in the background");
   });
 

@@ -74,7 +74,7 @@ describe("skein matches docker's recorded requests", () => {
     // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
     const isPruned = ({ call }: RecordedRequest): boolean =>
       line.args.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
-    // Only skein sends the DNS names of the file: see client/stack/origin-query.ts.
+    // Only skein sends the DNS names of the file: see client/compose/compat/origin-query.ts.
     const withoutNames = (request: RecordedRequest): RecordedRequest => ({
       ...request,
       call: request.call.replace(/stackNames=[^&]*&?/, "").replace(/\?$/, ""),

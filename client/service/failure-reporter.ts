@@ -1,4 +1,5 @@
-import type { Explanation } from "../../model/api/responses.ts";
+import type { Explanation, Task } from "../../model/api/responses.ts";
+import { ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Convergence, Crash } from "./convergence.ts";
@@ -47,6 +48,15 @@ export class FailureReporter {
     const [failure] = explanation?.Failures ?? [];
     if (failure !== undefined)
       await this.#print(view.name, failure.Title, { taskId: failure.TaskID, error: failure.Cause });
+  }
+
+  /** Prints the task that the managers have named as the cause of a failure, unless they have already deleted that task. */
+  async printTask(service: string, taskId: string): Promise<void> {
+    const task = await ignoreNotFound(this.#context.api.get<Task>(`/tasks/${encodeURIComponent(taskId)}`));
+    if (task === undefined) return;
+    const { State, Err } = task.Status;
+    const error = Err || (State === "complete" ? "the task exited with code 0" : State);
+    await this.#print(service, `${service}${task.Slot ? `.${task.Slot}` : ""} failed`, { taskId, error });
   }
 
   async #print(service: string, title: string, crash: Crash): Promise<void> {

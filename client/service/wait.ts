@@ -163,9 +163,9 @@ function classifyProgress(
  * appears, or while a service is stopping, which a node that goes down would block. If the managers are unavailable, the
  * function returns the error instead of throwing it.
  */
-function createPoller(
+export function createPoller(
   { api, signal }: ClientContext,
-  targets: readonly WaitTarget[],
+  targets: readonly (WaitTarget & { readonly mayBeRemoved?: boolean })[],
   timeoutMs: number,
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
@@ -199,8 +199,9 @@ function createPoller(
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);
     }
     const loadingIds = await listServicesLoadingUsers(api, services, pollSignal);
-    return targets.map((target) => {
+    return targets.flatMap((target) => {
       const service = services.find(({ ID }) => ID === target.id);
+      if (service === undefined && target.mayBeRemoved === true) return [];
       if (service === undefined) throw new CliError(`service ${target.id} was removed before it converged`);
       const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
       const view = computeConvergence({
@@ -225,7 +226,7 @@ function createPoller(
  * Warns about tasks that use a cached image because their pull failed, and about anonymous volumes. Prints each distinct
  * warning once. The warnings go to stderr, so `--quiet` does not hide them.
  */
-function printTaskWarnings({ terminal }: ClientContext, views: readonly Convergence[]): void {
+export function printTaskWarnings({ terminal }: ClientContext, views: readonly Convergence[]): void {
   const warnings = views
     .flatMap((view) => view.slots)
     .flatMap(({ name, imageWarning, volumeWarning }) =>
@@ -237,7 +238,11 @@ function printTaskWarnings({ terminal }: ClientContext, views: readonly Converge
   }
 }
 
-function reportConverged({ terminal }: ClientContext, views: readonly Convergence[], isQuiet: boolean): number {
+export function reportConverged(
+  { terminal }: ClientContext,
+  views: readonly { readonly name: string; readonly status: { readonly kind: string } }[],
+  isQuiet: boolean,
+): number {
   const namesAwaitingPromotion = views
     .filter(({ status }) => status.kind === "held")
     .map(({ name }) => escapeLine(name));

@@ -11,7 +11,7 @@ import { computeConvergence, isStopped, type WaitTarget } from "../service/conve
 import { printStopWarnings } from "../service/stop-warnings.ts";
 import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { compareStrings } from "../text/strings.ts";
-import { listStackServices } from "./deploy-services.ts";
+import { listStackServices } from "./services.ts";
 
 export type StackAction = "stop" | "start" | "restart";
 

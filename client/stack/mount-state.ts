@@ -4,7 +4,7 @@ import { encodeFilters } from "../api/filters.ts";
 import { getIfSupported } from "../compat/routes.ts";
 import type { MountState } from "../compose/convert/local-mounts.ts";
 import type { Volume } from "../compose/schema/volume.ts";
-import { listStackServices } from "./deploy-services.ts";
+import { listStackServices } from "./services.ts";
 
 /** Docker Engine's error for a container with a missing bind mount source. It names only the first missing path. */
 const missingSourceError = "bind source path does not exist: ";

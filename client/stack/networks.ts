@@ -1,7 +1,8 @@
 import type { Network } from "../../model/api/responses.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
+import { encodeFilters } from "../api/filters.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
-import type { NetworkRequest, StackPlan } from "../compose/convert/stack-plan.ts";
+import { type NetworkRequest, namespaceLabel, type StackPlan } from "../compose/convert/stack-plan.ts";
 import { CliError } from "../error.ts";
 
 export async function checkExternalNetworks(api: Api, plan: StackPlan): Promise<void> {
@@ -31,6 +32,26 @@ export async function fetchReferencedNetworks(api: Api, specs: readonly ServiceS
   const targets = [...new Set(attachments.map(({ Target }) => Target))];
   const found = await Promise.all(targets.map((target) => findNetwork(api, target, "swarm")));
   return found.filter((network) => network !== undefined);
+}
+
+/** Returns the stack's own networks by name. */
+export async function fetchStackNetworks(api: Api, stack: string): Promise<ReadonlyMap<string, Network>> {
+  const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
+  return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
+}
+
+export async function listNetworkWarnings(
+  api: Api,
+  stack: string,
+  requested: readonly NetworkRequest[],
+): Promise<readonly string[]> {
+  const existing = await fetchStackNetworks(api, stack);
+  return requested.flatMap((network) => {
+    const found = existing.get(network.Name);
+    const keys = found === undefined ? "" : findDifferingKeys(found, network).join(", ");
+    if (keys === "") return [];
+    return `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network`;
+  });
 }
 
 /** Returns the compose keys whose values differ from the existing network. */

@@ -2,17 +2,13 @@ import type { Network, SecretOrConfig, Service, Task } from "../../model/api/res
 import type { Labels } from "../../model/cluster/meta.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
-import { sortForRemoval } from "../compose/convert/removal-order.ts";
+import { orderRemovals } from "../compose/convert/removals.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
-import { compareStrings } from "../text/strings.ts";
 import { waitFor } from "../wait.ts";
 
-/**
- * The maximum number of attempts to remove the stack's objects. `stack deploy` makes more attempts than this. If the
- * two commands run concurrently, the deploy therefore finishes last and leaves a complete stack.
- */
+/** The maximum number of attempts to remove the stack's objects. */
 const maxRounds = 3;
 
 /**
@@ -76,9 +72,7 @@ export async function listStackObjects(api: Api, stack: string): Promise<readonl
     spec: { Name: string; Labels: Labels | null },
   ): StackObject => ({ kind, id, name: spec.Name, labels: spec.Labels ?? {} });
   return [
-    ...sortForRemoval(services.toSorted((left, right) => compareStrings(left.Spec.Name, right.Spec.Name))).map(
-      ({ ID, Spec }) => toStackObject("service", ID, Spec),
-    ),
+    ...orderRemovals(services).map(({ ID, Spec }) => toStackObject("service", ID, Spec)),
     ...secrets.map(({ ID, Spec }) => toStackObject("secret", ID, Spec)),
     ...configs.map(({ ID, Spec }) => toStackObject("config", ID, Spec)),
     ...networks.map((network) => toStackObject("network", network.Id, network)),

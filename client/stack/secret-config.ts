@@ -1,12 +1,9 @@
-import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { type Api, ApiError, ignoreNotFound } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
 import { isDeepEqual } from "../equal.ts";
-import type { RequestedFile } from "../service/spec/attachment.ts";
-import { indentContinuationLines } from "../text/escape.ts";
-import { removeIfExists } from "./remove.ts";
 
 export type SecretConfigKind = "secret" | "config";
 
@@ -15,34 +12,6 @@ export type SecretConfigKind = "secret" | "config";
  * version.
  */
 export const versionLabel = "skein.version-of";
-
-/** The stored secrets or configs of a stack. */
-export interface StoredVersions {
-  readonly kind: SecretConfigKind;
-  /** Maps the name in the compose file to the name of the newest version. */
-  readonly renamed: ReadonlyMap<string, string>;
-  /** The versions to remove: all except the newest two. The second newest is kept for a rollback. */
-  readonly outdated: readonly SecretOrConfig[];
-}
-
-/**
- * Stores the secrets or configs. Their content is immutable, so a changed file is stored as a new version, whose name
- * has a numeric suffix. Each service is then deployed with the new name, which triggers an update.
- */
-export async function storeFiles(
-  context: ClientContext,
-  kind: SecretConfigKind,
-  specs: readonly SecretOrConfigSpec[],
-): Promise<StoredVersions> {
-  const renamed = new Map<string, string>();
-  const outdatedVersions: SecretOrConfig[] = [];
-  for (const spec of specs) {
-    const { name, older } = await storeFile(context, kind, spec);
-    renamed.set(spec.Name, name);
-    outdatedVersions.push(...older);
-  }
-  return { kind, renamed, outdated: outdatedVersions };
-}
 
 interface StoredFile {
   readonly name: string;
@@ -83,10 +52,8 @@ export function getNextVersionName(
   return newest === undefined ? Name : `${Name}.${getVersionNumber(newest) + 1}`;
 }
 
-export interface FilePreview extends StoredFile {
+interface FilePreview extends StoredFile {
   readonly effect: "create" | "change" | "keep";
-  /** Absent if the object does not exist yet. */
-  readonly id?: string;
 }
 
 /**
@@ -102,45 +69,7 @@ export async function previewFile(api: Api, kind: SecretConfigKind, spec: Secret
   }
   const { Name: name, Labels } = newest.Spec;
   const effect = isDeepEqual(toVersionSpec(spec, name).Labels, Labels) ? "keep" : "change";
-  return { effect, name, id: newest.ID, older: versions.slice(0, -2) };
-}
-
-/** Points a service's references at the newest versions. */
-export function withNewestVersions(
-  requested: readonly RequestedFile[],
-  { renamed }: StoredVersions,
-): readonly RequestedFile[] {
-  return requested.map((file) => ({ ...file, source: renamed.get(file.source) ?? file.source }));
-}
-
-/** Returns the IDs of the secrets and configs that the specs mount. */
-export function listMountedIds(specs: readonly (Service["Spec"] | undefined)[]): readonly string[] {
-  return specs.flatMap((spec) => {
-    const { Secrets = [], Configs = [] } = spec?.TaskTemplate.ContainerSpec ?? {};
-    return [...Secrets.map(({ SecretID }) => SecretID), ...Configs.map(({ ConfigID }) => ConfigID)];
-  });
-}
-
-/**
- * Removes outdated versions after all services have been updated. Versions in `keptIds` and versions that another stack
- * still uses are kept.
- */
-export async function removeOutdatedVersions(
-  { api, terminal }: ClientContext,
-  { kind, outdated: outdatedVersions }: StoredVersions,
-  keptIds: readonly string[],
-): Promise<void> {
-  for (const { ID, Spec } of outdatedVersions.filter((version) => !keptIds.includes(version.ID))) {
-    try {
-      await removeIfExists(api, `/${kind}s/${ID}`);
-      terminal.printLine(`Removing outdated ${kind} ${Spec.Name}`);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      // A failed removal does not fail the deploy. The next deploy retries the removal.
-      if (!error.reason.includes("is in use"))
-        terminal.warn(`warning: failed to remove ${kind} ${Spec.Name}: ${indentContinuationLines(error.reason)}\n`);
-    }
-  }
+  return { effect, name, older: versions.slice(0, -2) };
 }
 
 /** Lists all versions, oldest first. */

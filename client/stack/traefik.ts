@@ -1,21 +1,17 @@
 import type { Service, Whoami } from "../../model/api/responses.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
-import type { ClientContext } from "../context.ts";
-import type { DeployRequest } from "./apply.ts";
+import type { StackRequest } from "./request.ts";
 
-/** Prints the equivalent routes of the services that have Traefik labels, if nothing reads those labels. */
-export async function suggestRoutes(
-  { api, terminal }: ClientContext,
-  { stack, compose }: DeployRequest,
-): Promise<void> {
+/** Returns the equivalent routes of the services that have Traefik labels, if nothing reads those labels. */
+export async function listRouteHints(api: Api, { stack, compose }: StackRequest): Promise<readonly string[]> {
   const labels = Object.values(compose.services ?? {}).flatMap((service) =>
     Object.keys({ ...service.labels, ...service.deploy?.labels }),
   );
-  if (!labels.some((label) => /^traefik\./i.test(label)) || (await mayHaveTraefik(api, compose))) return;
+  if (!labels.some((label) => /^traefik\./i.test(label)) || (await mayHaveTraefik(api, compose))) return [];
   // Few files need the converter, and it slows startup.
   const { listTraefikHints } = await import("../compose/traefik/hint.ts");
-  for (const hint of listTraefikHints(stack, compose)) terminal.warn(hint);
+  return listTraefikHints(stack, compose).map((hint) => hint.replace(/\n$/, ""));
 }
 
 async function mayHaveTraefik(api: Api, { services = {} }: Compose): Promise<boolean> {

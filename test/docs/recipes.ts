@@ -80,6 +80,10 @@ export const recipes: readonly Recipe[] = [
     matches: /^skein stack (ps|services|export|rm|stop|start|restart) shop/,
     before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
   },
+  {
+    matches: /^skein stack deploy --atomic/,
+    before: ["echo 'services: { old: { image: nginx:1.27 } }' | skein stack deploy --resolve-image never -c - shop"],
+  },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(skein service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },

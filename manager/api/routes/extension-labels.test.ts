@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getOriginQuery } from "../../../client/stack/origin-query.ts";
+import { getOriginQuery } from "../../../client/compose/compat/origin-query.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
 

@@ -1,8 +1,9 @@
 import { useSyncExternalStore } from "react";
 import { getErrorMessage } from "../../../../base/error.ts";
+import type { StackChange } from "../../../../client/stack/changes.ts";
 import { deployStack } from "../../../../client/stack/deploy-stack.ts";
 import { readMountState } from "../../../../client/stack/mount-state.ts";
-import { previewStack, type StackChange } from "../../../../client/stack/preview.ts";
+import { previewStack } from "../../../../client/stack/preview.ts";
 import { createBrowserContext } from "./context.ts";
 import { addDroppedFiles, type Draft, emptyDraft, readDraft } from "./draft.ts";
 

@@ -5,7 +5,7 @@ import { parseDotenv } from "../../../../client/compose/load/dotenv.ts";
 import { loadCompose } from "../../../../client/compose/load/loader.ts";
 import { createParseBudget } from "../../../../client/compose/load/parse-budget.ts";
 import { CliError } from "../../../../client/error.ts";
-import type { StackRequest } from "../../../../client/stack/deploy-stack.ts";
+import type { StackRequest } from "../../../../client/stack/request.ts";
 import { decodeText, toBase64 } from "../../../../client/text/encoding.ts";
 import { getRegistry } from "../../../../client/text/image.ts";
 import { quoteShellArgument } from "../components/format.ts";

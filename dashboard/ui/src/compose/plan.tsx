@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { StackChange } from "../../../../client/stack/preview.ts";
+import type { StackChange } from "../../../../client/stack/changes.ts";
 import { Badge, type Tone } from "../components/common.tsx";
 import { shortenDigests } from "../components/format.ts";
 import { SpecDiff } from "./spec-diff.tsx";

@@ -1,13 +1,13 @@
-import type { Service } from "../../model/api/responses.ts";
-import { type Api, ApiError } from "../api/api.ts";
-import { listLabelReferences } from "../compose/convert/route-references.ts";
-import { getObjectName } from "../compose/convert/stack-plan.ts";
-import type { ClientContext } from "../context.ts";
-import { CliError } from "../error.ts";
-import { indentContinuationLines } from "../text/escape.ts";
-import type { DeployRequest } from "./apply.ts";
-import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts";
-import { versionLabel } from "./secret-config.ts";
+import type { Service } from "../../../model/api/responses.ts";
+import { type Api, ApiError } from "../../api/api.ts";
+import { listLabelReferences } from "../convert/route-references.ts";
+import { getObjectName } from "../convert/stack-plan.ts";
+import type { ClientContext } from "../../context.ts";
+import { CliError } from "../../error.ts";
+import { indentContinuationLines } from "../../text/escape.ts";
+import { listStackObjects, removeIfExists, type StackObject } from "../../stack/remove.ts";
+import type { StackRequest } from "../../stack/request.ts";
+import { versionLabel } from "../../stack/secret-config.ts";
 
 /**
  * Returns the stack's unused networks, secrets and configs. An object is unused if neither the compose file nor any
@@ -16,7 +16,7 @@ import { versionLabel } from "./secret-config.ts";
  */
 export async function findUnusedObjects(
   api: Api,
-  { stack, compose, plan }: DeployRequest,
+  { stack, compose, plan }: StackRequest,
   isUser: (service: Service) => boolean = () => true,
 ): Promise<readonly StackObject[]> {
   const externalNetworks = Object.entries(compose.networks ?? {}).filter(([, network]) => network?.external);
@@ -69,7 +69,7 @@ function getReferencedIds({ TaskTemplate, Networks }: Service["Spec"]): readonly
  * Removes the stack's unused networks, secrets and configs. If a task or container still uses an object, the object is
  * kept and a warning is printed.
  */
-export async function pruneObjects({ api, terminal }: ClientContext, request: DeployRequest): Promise<void> {
+export async function pruneObjects({ api, terminal }: ClientContext, request: StackRequest): Promise<void> {
   for (const { kind, id, name } of await findUnusedObjects(api, request)) {
     try {
       await removeIfExists(api, `/${kind}s/${id}`);

@@ -1,4 +1,5 @@
-import type { Compose } from "../compose/schema/compose-file.ts";
+import type { Compose } from "../schema/compose-file.ts";
+import { listDeployLabels, listStackNames } from "../../stack/origin.ts";
 
 /** Keeps the URL below the server's limit of 16 KiB for the head of a request. */
 const listLengthMax = 4000;
@@ -12,21 +13,12 @@ export function getOriginQuery(
   key: string,
   prunedKeys: readonly string[] = [],
 ): Readonly<Record<string, string>> {
-  const { services = {} } = compose;
-  const labels = Object.keys(services[key]?.deploy?.labels ?? {}).filter((label) => label.startsWith("skein."));
-  const names = Object.entries(services).flatMap(([name, service]) => [
-    name,
-    ...(service.hostname === undefined ? [] : [service.hostname]),
-    ...Object.values(service.networks ?? {}).flatMap((network) => network?.aliases ?? []),
-  ]);
+  const labels = listDeployLabels(compose, key);
+  const names = listStackNames(compose, prunedKeys);
   return {
     ...(labels.length > 0 && { deployLabels: formatList(labels) }),
-    ...(mayShareNetwork(compose) && { stackNames: formatList([...names, ...prunedKeys]) }),
+    ...(names !== undefined && { stackNames: formatList(names) }),
   };
-}
-
-export function mayShareNetwork({ networks = {} }: Compose): boolean {
-  return Object.values(networks).some((network) => network?.external || network?.name !== undefined);
 }
 
 /** If the list is cut, the managers keep an unlisted label, and reserve an unlisted name once its service exists. */

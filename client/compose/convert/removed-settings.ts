@@ -1,0 +1,23 @@
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { parseStoredRoutes } from "../../../model/http/route.ts";
+
+const settingsByLabel = {
+  "skein.backup.to": "backups",
+  "skein.standby": "standby copies",
+  "skein.release.command": "release command",
+};
+
+/** Names the routes, backups, standby copies and release command that a service loses if its labels are replaced. */
+export function listRemovedSettings(before: Labels, after: Labels): readonly string[] {
+  const kept = listSettings(after);
+  return listSettings(before).filter((setting) => !kept.includes(setting));
+}
+
+function listSettings(labels: Labels): readonly string[] {
+  return [
+    ...parseStoredRoutes(labels).flatMap(({ hosts, path }) =>
+      hosts.map((host) => `route ${host}${path === "/" ? "" : path}`),
+    ),
+    ...Object.entries(settingsByLabel).flatMap(([label, setting]) => (labels[label] === undefined ? [] : [setting])),
+  ];
+}

@@ -1,0 +1,63 @@
+import type { StackFailure, StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
+import type { ClientContext } from "../context.ts";
+import { describeUnconvergedService } from "../service/progress.ts";
+import { printReleaseLog } from "../service/release-log.ts";
+import type { Terminal } from "../terminal.ts";
+import { escapeLine } from "../text/escape.ts";
+import type { RevisionWatcher } from "./watcher.ts";
+
+/** Prints why a revision has ended without success, after the output of the task that caused it. */
+export async function printFailureCause(
+  context: ClientContext,
+  stack: string,
+  { failures, views }: RevisionWatcher,
+  { Number: number, State, SupersededBy, Failure, Error: error }: StackRevisionDetails,
+): Promise<void> {
+  const { terminal } = context;
+  const subject = `revision ${number} of stack ${stack}`;
+  if (State === "superseded") {
+    terminal.warn(`${subject} was superseded by revision ${SupersededBy} before it had finished\n`);
+    return;
+  }
+  await failures.printLatest(views);
+  if (Failure?.TaskID !== undefined) {
+    const { Cause, Service, TaskID } = Failure;
+    await (Cause === "release" ? printReleaseLog(context, Service, TaskID) : failures.printTask(Service, TaskID));
+  }
+  terminal.warn(`${subject} ${State === "failed" ? "failed" : "was cancelled"}: ${escapeLine(error ?? "")}\n`);
+  if (Failure?.Cause === "timeout")
+    for (const view of views)
+      if (view.status.kind === "working") terminal.warn(`${describeUnconvergedService(view)}\n`);
+  if (Failure !== undefined) terminal.warn(getHint(Failure));
+}
+
+function getHint({ Service, Cause }: StackFailure): string {
+  const name = escapeLine(Service);
+  if (Cause === "rejected") return "";
+  if (Cause === "modified") return `For details, run: skein service history ${name}\n`;
+  return Cause === "crash-loop"
+    ? `For the full log, run: skein service logs --all ${name}\nTo wait longer, for example for a slow database, set --timeout.\n`
+    : `For details, run: skein service ps --no-trunc ${name}\n`;
+}
+
+/** Lists the services that the revision would change, but has not reached. */
+export function describePending({ Services }: StackRevisionDetails): string {
+  const pending = Services.filter(({ State, Effect }) => State === "pending" && Effect !== "keep");
+  return escapeLine(pending.map(({ Name }) => Name).join(", "));
+}
+
+export function printServiceRevisions(terminal: Terminal, revision: StackRevisionDetails): void {
+  const pending = describePending(revision);
+  if (pending !== "") terminal.warn(`services not deployed: ${pending}\n`);
+  terminal.warn("The services now run:\n");
+  for (const service of revision.Services) terminal.warn(`  ${escapeLine(service.Name)}: ${describeRuns(service)}\n`);
+}
+
+function describeRuns({ ID, Effect, Runs }: StackServiceStatus): string {
+  if (ID === undefined) return Effect === "create" ? "not created" : "removed";
+  return (
+    Runs.map((number) => (number === 0 ? "a version that is not in the history" : `revision ${number}`)).join(
+      " and ",
+    ) || "no tasks"
+  );
+}

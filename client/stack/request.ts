@@ -1,0 +1,108 @@
+import type { Service } from "../../model/api/responses.ts";
+import type { StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
+import type { PinnedImage } from "../api/image.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
+import { getObjectName, type NetworkRequest, type StackPlan } from "../compose/convert/stack-plan.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import { getDependencies } from "../compose/schema/depends-on.ts";
+import { isExternal } from "../compose/schema/parsers.ts";
+import type { ServiceWaitOptions } from "../service/wait.ts";
+import { listDeployLabels, listStackNames } from "./origin.ts";
+
+/** The options that deploys and rollbacks share. */
+export interface RevisionOptions extends Pick<ServiceWaitOptions, "quiet" | "timeout"> {
+  readonly detach?: boolean | undefined;
+  readonly message?: string | undefined;
+}
+
+/** Validated compose files, and the options of their deploy. */
+export interface StackRequest {
+  readonly stack: string;
+  readonly compose: Compose;
+  readonly plan: StackPlan;
+  /** Services that are defined in the files but belong to inactive profiles. */
+  readonly disabled: readonly string[];
+  /** Services with a misplaced or misspelled `x-skein` key. */
+  readonly strayKeyServices?: readonly string[];
+  readonly options: RevisionOptions & {
+    readonly atomic?: boolean | undefined;
+    readonly prune?: boolean | undefined;
+    readonly strict?: boolean | undefined;
+    readonly "resolve-image"?: string | undefined;
+  };
+  /** The images that this deploy has built, keyed by normalized name. */
+  readonly builtImages?: ReadonlyMap<string, PinnedImage>;
+  /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
+  readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
+  /** Called once the deploy no longer depends on this client. With older managers, it is never called. */
+  readonly onAccepted?: () => void;
+}
+
+export interface FileService {
+  /** The service's key in the compose file. */
+  readonly key: string;
+  /** Refers to secrets and configs by the name of their first version, without an ID. */
+  readonly spec: ServiceSpec;
+  readonly before: Service | undefined;
+  readonly auth?: string | undefined;
+}
+
+/** A request that has been compared with the cluster. */
+export interface Deployment extends StackRequest {
+  readonly services: readonly FileService[];
+  readonly existing: readonly Service[];
+  /** The existing services that are no longer in the file. */
+  readonly orphans: readonly Service[];
+  /** The orphans that the deploy removes. */
+  readonly pruned: readonly Service[];
+}
+
+export type DeployBody = StackDeployRequest<ServiceSpec, NetworkRequest>;
+
+export function toDeployBody(deployment: Deployment): DeployBody {
+  const { stack, compose, plan, options, services, disabled } = deployment;
+  const listExternal = (kind: "networks" | "secrets" | "configs"): readonly string[] =>
+    Object.entries(compose[kind] ?? {}).flatMap(([key, object]) =>
+      isExternal(object ?? {}) ? [getObjectName(stack, key, object)] : [],
+    );
+  const StackNames = listStackNames(compose, listPrunedKeys(deployment));
+  return {
+    ...toRevisionFields(options),
+    Services: services.map(({ key, spec, auth }) => ({
+      Spec: spec,
+      DependsOn: listDependencyNames(deployment, key),
+      DeployLabels: listDeployLabels(compose, key),
+      ...(auth !== undefined && { RegistryAuth: auth }),
+    })),
+    Networks: plan.networks,
+    Secrets: plan.secrets,
+    Configs: plan.configs,
+    Atomic: options.atomic === true,
+    Prune: options.prune === true,
+    Keep: {
+      Services: disabled.map((key) => `${stack}_${key}`),
+      Networks: listExternal("networks"),
+      Secrets: listExternal("secrets"),
+      Configs: listExternal("configs"),
+    },
+    ...(StackNames !== undefined && { StackNames }),
+  };
+}
+
+export function toRevisionFields({
+  message,
+  timeout,
+}: RevisionOptions): Pick<StackRollbackRequest, "Message" | "TimeoutMs"> {
+  return {
+    ...(message !== undefined && message !== "" && { Message: message }),
+    ...(timeout !== undefined && { TimeoutMs: Math.ceil(timeout / 1e6) }),
+  };
+}
+
+export function listDependencyNames({ stack, compose }: StackRequest, key: string): readonly string[] {
+  return getDependencies(key, compose.services ?? {}).map((other) => `${stack}_${other}`);
+}
+
+export function listPrunedKeys({ stack, pruned }: Deployment): readonly string[] {
+  return pruned.map(({ Spec }) => Spec.Name.replace(`${stack}_`, ""));
+}

@@ -1,0 +1,47 @@
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import { encodeFilters } from "../api/filters.ts";
+import type { ClientContext } from "../context.ts";
+import { CliError } from "../error.ts";
+import { getTimeoutMs } from "../service/wait.ts";
+import { escapeLine } from "../text/escape.ts";
+import { type Progress, waitFor } from "../wait.ts";
+import type { RevisionOptions } from "./request.ts";
+import { listStackServices } from "./services.ts";
+
+/**
+ * Waits until the proxies have loaded the basic authentication secrets of the named services. Returns exit code 1 if a
+ * route has tasks, but its `forward-auth` service cannot respond.
+ */
+export async function checkRouteAuth(
+  context: ClientContext,
+  { stack, options }: { readonly stack: string; readonly options: RevisionOptions },
+  names: readonly string[],
+): Promise<number> {
+  const { api, terminal } = context;
+  const service = (await listStackServices(api, stack))
+    .filter(({ Spec }) => names.includes(Spec.Name))
+    .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => /^skein\.http\.(.+\.)?(forward-)?auth$/.test(label)))
+    .map(({ ID }) => ID);
+  if (service.length === 0) return 0;
+  const poll = async (): Promise<Progress<readonly RouteSummary[]>> => {
+    const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", {
+      filters: encodeFilters([], { service }),
+    });
+    return routes.some(({ IsLoadingUsers }) => IsLoadingUsers === true)
+      ? { lines: ["Waiting for the proxies to load the basic authentication secret"] }
+      : { done: { result: routes } };
+  };
+  const onExpiry = (): never => {
+    throw new CliError(
+      `stack ${stack} is deployed, but a proxy has not loaded its basic authentication secret. For details, run: skein route ls`,
+    );
+  };
+  const ms = getTimeoutMs(options);
+  const routes = await waitFor(context, poll, { quiet: options.quiet, timeout: ms > 0 ? { ms, onExpiry } : undefined });
+  const failed = routes.filter(({ AuthProblem, ReadyBackends }) => AuthProblem !== undefined && ReadyBackends > 0);
+  for (const { ServiceName, URLs, AuthProblem } of failed) {
+    const message = `service ${ServiceName} is deployed, but ${URLs[0]} responds with status 503: ${AuthProblem}`;
+    terminal.warn(`${escapeLine(message)}\n`);
+  }
+  return failed.length === 0 ? 0 : 1;
+}

@@ -1,0 +1,65 @@
+import type { StackContent, StackDeployResponse, StackPartResponse } from "../../model/stack/api.ts";
+import { ApiError } from "../api/api.ts";
+import type { ClientContext } from "../context.ts";
+import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
+import { type DeployBody, type Deployment, toDeployBody } from "./request.ts";
+import { findRevisions, getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";
+import { enforceStrict, printWarnings } from "./warnings.ts";
+
+/** Stays below the API's limit for a request body. */
+const maxPartBytes = 8 * 1024 * 1024;
+const maxUploads = 3;
+
+/** Sends the deploy or its dry run, and prints the managers' warnings. Returns undefined if a manager is too old. */
+export async function submitDeployment(
+  context: ClientContext,
+  deployment: Deployment,
+  { isDryRun }: { readonly isDryRun: boolean },
+): Promise<StackDeployResponse | undefined> {
+  const { stack, options } = deployment;
+  const body = { ...toDeployBody(deployment), DryRun: isDryRun };
+  // An older daemon could close the connection during a large upload, before the client has read its error.
+  const isSupported = (await findRevisions(context.api, stack)) !== undefined;
+  const response = isSupported ? await ifRevisionsSupported(upload(context, stack, body)) : undefined;
+  if (response === undefined) return options.atomic === true ? rejectOlderManagers("--atomic") : undefined;
+  printWarnings(context.terminal, response.Warnings);
+  if (isDryRun) enforceStrict(options, response.Warnings.length);
+  return response;
+}
+
+async function upload(context: ClientContext, stack: string, body: DeployBody): Promise<StackDeployResponse> {
+  const { api, signal } = context;
+  const parts = splitContent(body);
+  if (parts.length === 1) return postRevision(context, stack, "deploy", body);
+  for (let uploads = 1; ; uploads += 1) {
+    const Parts: string[] = [];
+    for (const part of parts)
+      Parts.push((await api.post<StackPartResponse>(`${getStackPath(stack)}/parts`, { body: part, signal })).ID);
+    const remainder: DeployBody = { ...body, Services: [], Secrets: [], Configs: [], Parts };
+    try {
+      return await postRevision(context, stack, "deploy", remainder);
+    } catch (error) {
+      // A new leader does not have the parts.
+      if (!(error instanceof ApiError) || !error.reason.includes("send the parts again") || uploads === maxUploads)
+        throw error;
+    }
+  }
+}
+
+function splitContent(content: StackContent): readonly StackContent[] {
+  const parts: StackContent[] = [];
+  let part: StackContent = {};
+  let partBytes = 0;
+  for (const field of ["Services", "Secrets", "Configs"] as const) {
+    for (const item of content[field] ?? []) {
+      const bytes = new TextEncoder().encode(JSON.stringify(item)).length;
+      if (partBytes + bytes > maxPartBytes) {
+        parts.push(part);
+        [part, partBytes] = [{}, 0];
+      }
+      part = { ...part, [field]: [...(part[field] ?? []), item] };
+      partBytes += bytes;
+    }
+  }
+  return [...parts, part];
+}

@@ -1,0 +1,17 @@
+import { CliError } from "../error.ts";
+import type { Terminal } from "../terminal.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+
+/** Prints warnings from the managers. */
+export function printWarnings(terminal: Terminal, warnings: readonly string[]): void {
+  for (const warning of warnings) terminal.warn(`${indentContinuationLines(warning)}\n`);
+}
+
+/** Implements --strict. The caller has printed the warnings. */
+export function enforceStrict({ strict }: { readonly strict?: boolean | undefined }, warningCount: number): void {
+  if (strict !== true || warningCount === 0) return;
+  const warnings = warningCount === 1 ? "the warning" : `the ${warningCount} warnings`;
+  throw new CliError(
+    `nothing was deployed, because --strict is set: fix ${warnings} above, or deploy without --strict`,
+  );
+}

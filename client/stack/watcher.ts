@@ -1,0 +1,156 @@
+import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
+import { ApiError, UnavailableError } from "../api/api.ts";
+import { isUnknownRoute } from "../compat/routes.ts";
+import type { ClientContext } from "../context.ts";
+import { CliError } from "../error.ts";
+import type { Convergence } from "../service/convergence.ts";
+import { FailureReporter } from "../service/failure-reporter.ts";
+import { formatProgressChanges, renderProgress } from "../service/progress.ts";
+import { createPoller, getTimeoutMs } from "../service/wait.ts";
+import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
+import type { RevisionOptions } from "./request.ts";
+import { getStackPath } from "./revisions.ts";
+import { printWarnings } from "./warnings.ts";
+
+const maxPollMs = 30_000;
+/** Managers delay their responses during a leader election. */
+const minPollMs = 5_000;
+/** Limits the size of a poll. The remaining services are polled once these have converged. */
+const maxPolledServices = 50;
+
+/** Shows the progress of a stack revision. The managers alone decide its result. */
+export class RevisionWatcher {
+  readonly failures: FailureReporter;
+  readonly #context: ClientContext;
+  readonly #stack: string;
+  readonly #number: number;
+  readonly #options: RevisionOptions;
+  readonly #printed = new Set<string>();
+  readonly #views = new Map<string, Convergence>();
+  /** For each service, its state when its tasks were last polled. */
+  readonly #polledStates = new Map<string, StackServiceStatus["State"]>();
+  #revision: StackRevisionDetails | undefined;
+  #outage = "";
+
+  constructor(context: ClientContext, stack: string, number: number, options: RevisionOptions) {
+    this.failures = new FailureReporter(context);
+    this.#context = context;
+    this.#stack = stack;
+    this.#number = number;
+    this.#options = options;
+  }
+
+  /** The result of the latest poll. */
+  get revision(): StackRevisionDetails | undefined {
+    return this.#revision;
+  }
+
+  get views(): readonly Convergence[] {
+    return [...this.#views.values()];
+  }
+
+  /** Polls until the revision has a result, or only once with --detach. */
+  watch(): Promise<StackRevisionDetails> {
+    const ms = getTimeoutMs(this.#options);
+    const onExpiry = (): never => {
+      throw new CliError(
+        `not converged after ${ms / 1_000}s; the operation continues in the background:\nthe managers are unavailable: ${this.#outage}`,
+      );
+    };
+    const poll = async (timer: WaitTimer): Promise<Progress<StackRevisionDetails>> => {
+      try {
+        const progress = await this.#poll(Math.ceil(Math.max(minPollMs, Math.min(ms || maxPollMs, maxPollMs))));
+        // The managers enforce the timeout as long as they are available.
+        timer.restart();
+        return progress;
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error;
+        this.#outage = error.message;
+        return { hasPrinted: true };
+      }
+    };
+    return waitFor(this.#context, poll, { quiet: this.#options.quiet, timeout: ms > 0 ? { ms, onExpiry } : undefined });
+  }
+
+  async #poll(timeoutMs: number): Promise<Progress<StackRevisionDetails>> {
+    const { width, height } = this.#context.terminal;
+    const revision = await this.#fetchRevision(timeoutMs);
+    this.#revision = revision;
+    const hasPrintedSteps = this.#printSteps(revision);
+    if (this.#options.detach === true) return { done: { result: revision } };
+    const before = this.views;
+    // The tasks of a replaced revision would show the progress of its successor.
+    if ((revision.SupersededBy ?? revision.RolledBackBy) === undefined) await this.#pollTasks(revision, timeoutMs);
+    const { views } = this;
+    const hasStarted = revision.Services.some(({ State }) => State === "updating" || State === "monitoring");
+    const waiting = revision.WaitingFor === undefined || hasStarted ? [] : [`Waiting for ${revision.WaitingFor}`];
+    return {
+      hasPrinted: (await this.failures.printFirst(views)) || hasPrintedSteps,
+      done: revision.State === "deploying" ? undefined : { result: revision },
+      lines: [...renderProgress(views, { width: width - 1, height: height - 2 }), ...waiting],
+      plainLines: [...formatProgressChanges(before, views), ...waiting],
+    };
+  }
+
+  async #fetchRevision(timeoutMs: number): Promise<StackRevisionDetails> {
+    const { api, signal } = this.#context;
+    const deadline = AbortSignal.timeout(timeoutMs);
+    const path = `${getStackPath(this.#stack)}/revisions/${this.#number}`;
+    try {
+      const revision = await api.poll<StackRevisionDetails>(path, {}, AbortSignal.any([signal, deadline]));
+      // A stack that is removed and deployed again reuses the numbers.
+      if (revision.CreatedAt === (this.#revision ?? revision).CreatedAt) return revision;
+    } catch (error) {
+      if (deadline.aborted && !signal.aborted) throw new UnavailableError("request timed out", { isUnapplied: true });
+      if (isUnknownRoute(error))
+        throw new CliError(
+          `revision ${this.#number} of stack ${this.#stack} has stopped, because a manager was downgraded: deploy the stack again`,
+        );
+      if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    }
+    throw new CliError(`stack ${this.#stack} was removed before revision ${this.#number} had finished`);
+  }
+
+  /** Returns whether it printed anything. */
+  #printSteps({ Services, Steps, Removed, Warnings }: StackRevisionDetails): boolean {
+    const { terminal } = this.#context;
+    const lines = [
+      ...Steps.flatMap((step) => describeStep(step, Services)),
+      ...Removed.map(({ Kind, Name }) => `Removing ${Kind} ${Name}`),
+    ];
+    const steps = [...new Set(lines)].filter((line) => !this.#printed.has(line));
+    const warnings = Warnings.filter((warning) => !this.#printed.has(warning));
+    for (const line of steps) terminal.printLine(line);
+    printWarnings(terminal, warnings);
+    for (const line of [...steps, ...warnings]) this.#printed.add(line);
+    return steps.length + warnings.length > 0;
+  }
+
+  async #pollTasks({ Services, State: revisionState }: StackRevisionDetails, timeoutMs: number): Promise<void> {
+    const due = Services.filter(({ Name, ID, State, Effect }) => {
+      if (ID === undefined || State === "pending") return false;
+      const previous = this.#polledStates.get(Name) ?? (Effect === "keep" ? "converged" : "pending");
+      return State === "updating" || State !== previous;
+    });
+    do {
+      const batch = due.splice(0, maxPolledServices);
+      if (batch.length === 0) return;
+      const targets = batch.map(({ ID = "" }) => ({ id: ID, mayBeRemoved: true }));
+      const views = await createPoller(this.#context, targets, timeoutMs)();
+      if (views instanceof UnavailableError) throw views;
+      for (const view of views) this.#views.set(view.name, view);
+      for (const { Name, State } of batch) this.#polledStates.set(Name, State);
+    } while (revisionState !== "deploying");
+  }
+}
+
+function describeStep(
+  { Kind, Name }: StackRevisionDetails["Steps"][number],
+  services: readonly StackServiceStatus[],
+): readonly string[] {
+  if (Kind !== "write")
+    return [`${{ reserve: "Creating", stop: "Stopping", remove: "Removing" }[Kind]} service ${Name}`];
+  const { ID, Effect } = services.find((service) => service.Name === Name) ?? {};
+  if (ID === undefined || Effect === "keep") return [];
+  return [Effect === "create" ? `Creating service ${Name}` : `Updating service ${Name} (id: ${ID})`];
+}
