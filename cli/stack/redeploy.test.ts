@@ -245,10 +245,11 @@ describe("after an update of 2 replicas has failed", () => {
     [0, "ends the paused update", "completed"],
   ])("previews a deploy of %i replicas: %s", async (replicas, detail, state) => {
     // Unlike the client, the managers know that the update stays paused.
-    const expected =
-      state === "paused" && !Cluster.hasOlderManager ? "change service shop_web: replicas 2 → 3\n" : detail;
+    const isKnownToFail = state === "paused" && !Cluster.hasOlderManager;
+    const expected = isKnownToFail ? "change service shop_web: replicas 2 → 3\n" : detail;
     expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(expected);
-    await deploy("skein", file("app:2", replicas));
+    const deployed = deploy("skein", file("app:2", replicas));
+    await (isKnownToFail ? expect(deployed).rejects.toThrow("update paused") : deployed);
     expect(getState()).toBe(state);
   });
 

@@ -18,6 +18,7 @@ export interface PinResult {
   readonly task: TaskSpec;
   /** Set if the digest could not be resolved. */
   readonly warning?: string;
+  readonly lookupError?: string;
 }
 
 /** Pins the task's image to its current registry digest and adds the image's supported platforms. */
@@ -35,6 +36,7 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   if (distribution instanceof ApiError)
     return {
       task: withPinnedImage(task, image, []),
+      lookupError: distribution.reason,
       warning: `${formatUnpinnedWarning(image)}Cause: ${indentContinuationLines(distribution.reason)}\n`,
     };
   const digest = distribution?.Descriptor?.digest;

@@ -22,9 +22,11 @@ export async function followRevision(
   const { terminal } = context;
   const { stack, options, isNewStack } = subject;
   const { Revision, RollbackTo, Supersedes, Changes, Unchanged } = response;
+  // The command fails in this case, so it must not print a success message.
+  const keepsImage = Changes.some(({ KeptImage }) => KeptImage !== undefined);
   if (Revision === undefined) {
     printChanges(terminal, Changes);
-    if (Unchanged) terminal.printLine(`Stack ${stack} is unchanged`);
+    if (Unchanged && !keepsImage) terminal.printLine(`Stack ${stack} is unchanged`);
   } else {
     const restores = RollbackTo === undefined ? "" : `, which restores revision ${RollbackTo}`;
     const supersedes = Supersedes === undefined ? "" : ` (supersedes revision ${Supersedes})`;
@@ -37,7 +39,8 @@ export async function followRevision(
     const undo =
       RollbackTo === undefined ? `skein stack ${isNewStack === true ? "rm" : "rollback"} ${stack}` : undefined;
     const revision = await watchUntilInterrupted(context, stack, watcher, undo);
-    if (!(await reportResult(context, subject, watcher, revision))) return 1;
+    const quiet = options.quiet === true || keepsImage;
+    if (!(await reportResult(context, { stack, options: { ...options, quiet } }, watcher, revision))) return 1;
   }
   const services = Changes.filter(({ Kind }) => Kind === "service");
   const exitCode = reportKeptImages(

@@ -40,6 +40,7 @@ export async function resolveImages(
       ...service,
       spec: { ...service.spec, TaskTemplate: resolve(service) },
       auth: auths.get(getImage(service)),
+      lookupError: needsLookup(request, service) ? results.get(getImage(service))?.lookupError : undefined,
     })),
     warnings: [...lookups.keys()].flatMap((image) => results.get(image)?.warning ?? []),
   };

@@ -1,8 +1,8 @@
 import type { Service } from "../../model/api/responses.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
+import { findOrphans } from "../compose/convert/removals.ts";
 import { listRemovedSettings } from "../compose/convert/removed-settings.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
-import { findOrphans } from "../compose/convert/removals.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { resolveImages } from "./images.ts";

@@ -45,6 +45,8 @@ export interface FileService {
   readonly spec: ServiceSpec;
   readonly before: Service | undefined;
   readonly auth?: string | undefined;
+  /** The reason why the image's tag could not be resolved. */
+  readonly lookupError?: string | undefined;
 }
 
 /** A request that has been compared with the cluster. */

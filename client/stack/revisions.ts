@@ -1,8 +1,8 @@
 import type { StackDeployResponse, StackRevisionSummary } from "../../model/stack/api.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
+import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
-import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 
 export function getStackPath(stack: string): string {
   return `/skein/v1/stacks/${encodeURIComponent(stack)}`;

@@ -1,8 +1,8 @@
 import type { StackDeployResponse, StackRollbackRequest } from "../../model/stack/api.ts";
 import type { Api } from "../api/api.ts";
+import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import type { ClientContext } from "../context.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
-import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import { followRevision } from "./follow.ts";
 import { type RevisionOptions, toRevisionFields } from "./request.ts";
 import { getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";

@@ -1,7 +1,9 @@
 import type { StackContent, StackDeployResponse, StackPartResponse } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
-import type { ClientContext } from "../context.ts";
 import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
+import { diffService } from "../compose/convert/service-diff.ts";
+import { describeUnresolvedImages } from "../compose/convert/unresolved-images.ts";
+import type { ClientContext } from "../context.ts";
 import { type DeployBody, type Deployment, toDeployBody } from "./request.ts";
 import { findRevisions, getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";
 import { enforceStrict, printWarnings } from "./warnings.ts";
@@ -20,11 +22,25 @@ export async function submitDeployment(
   const body = { ...toDeployBody(deployment), DryRun: isDryRun };
   // An older daemon could close the connection during a large upload, before the client has read its error.
   const isSupported = (await findRevisions(context.api, stack)) !== undefined;
-  const response = isSupported ? await ifRevisionsSupported(upload(context, stack, body)) : undefined;
+  const response = isSupported
+    ? await ifRevisionsSupported(upload(context, stack, body)).catch((error: unknown) =>
+        explainRejection(deployment, error),
+      )
+    : undefined;
   if (response === undefined) return options.atomic === true ? rejectOlderManagers("--atomic") : undefined;
-  printWarnings(context.terminal, response.Warnings);
+  printWarnings(context.terminal, [
+    ...describeUnresolvedImages(deployment.services, response.Changes),
+    ...response.Warnings,
+  ]);
   if (isDryRun) enforceStrict(options, response.Warnings.length);
   return response;
+}
+
+/** The managers reject a mode change with Docker's message. `diffService` throws an error with the modes and the fix. */
+function explainRejection({ services }: Deployment, error: unknown): never {
+  if (error instanceof ApiError && error.reason.includes("service mode change is not allowed"))
+    for (const { before, spec } of services) diffService(before?.Spec, spec);
+  throw error;
 }
 
 async function upload(context: ClientContext, stack: string, body: DeployBody): Promise<StackDeployResponse> {

@@ -1,17 +1,17 @@
 import type { SecretOrConfig, Service } from "../../../model/api/responses.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import { type Api, ApiError } from "../../api/api.ts";
-import type { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
-import { namespaceLabel } from "../convert/stack-plan.ts";
 import type { ClientContext } from "../../context.ts";
 import { resolveFileReferences } from "../../service/spec/file-references.ts";
-import { escapeLine, indentContinuationLines } from "../../text/escape.ts";
 import { fetchStackNetworks } from "../../stack/networks.ts";
 import { removeIfExists } from "../../stack/remove.ts";
 import type { Deployment } from "../../stack/request.ts";
 import { listVersions, previewFile, type SecretConfigKind, storeFile } from "../../stack/secret-config.ts";
 import { listStackServices } from "../../stack/services.ts";
 import { enforceStrict } from "../../stack/warnings.ts";
+import { escapeLine, indentContinuationLines } from "../../text/escape.ts";
+import type { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
+import { namespaceLabel } from "../convert/stack-plan.ts";
 
 /* The networks, secrets and configs of a deploy that the client runs. */
 

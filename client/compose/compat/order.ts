@@ -1,10 +1,10 @@
+import { SkeinError } from "../../../base/error.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { type DeployOrder, orderDeploy } from "../../../model/stack/order.ts";
 import type { Api } from "../../api/api.ts";
-import { listAuthServices, toRouteKeys } from "../convert/route-references.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { CliError } from "../../error.ts";
 import { type Deployment, listDependencyNames } from "../../stack/request.ts";
+import { listAuthServices, toRouteKeys } from "../convert/route-references.ts";
 
 /** Computes the steps that a newer leader would run. */
 export async function planOrder(api: Api, deployment: Deployment): Promise<DeployOrder> {

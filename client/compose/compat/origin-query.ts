@@ -1,5 +1,5 @@
-import type { Compose } from "../schema/compose-file.ts";
 import { listDeployLabels, listStackNames } from "../../stack/origin.ts";
+import type { Compose } from "../schema/compose-file.ts";
 
 /** Keeps the URL below the server's limit of 16 KiB for the head of a request. */
 const listLengthMax = 4000;

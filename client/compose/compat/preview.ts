@@ -1,14 +1,14 @@
 import type { Service } from "../../../model/api/responses.ts";
 import type { Api } from "../../api/api.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
-import { diffService, type ServiceChange } from "../convert/service-diff.ts";
-import { type NetworkRequest, namespaceLabel } from "../convert/stack-plan.ts";
 import type { ClientContext } from "../../context.ts";
 import { CliError } from "../../error.ts";
 import type { StackChange } from "../../stack/changes.ts";
 import { findNetwork } from "../../stack/networks.ts";
 import type { Deployment } from "../../stack/request.ts";
 import { previewFile } from "../../stack/secret-config.ts";
+import { diffService, type ServiceChange } from "../convert/service-diff.ts";
+import { type NetworkRequest, namespaceLabel } from "../convert/stack-plan.ts";
 import { listOutdatedVersions, planFiles, type StackFile } from "./objects.ts";
 import { planOrder } from "./order.ts";
 import { findUnusedObjects } from "./prune.ts";

@@ -1,13 +1,13 @@
 import type { Service } from "../../../model/api/responses.ts";
 import { type Api, ApiError } from "../../api/api.ts";
-import { listLabelReferences } from "../convert/route-references.ts";
-import { getObjectName } from "../convert/stack-plan.ts";
 import type { ClientContext } from "../../context.ts";
 import { CliError } from "../../error.ts";
-import { indentContinuationLines } from "../../text/escape.ts";
 import { listStackObjects, removeIfExists, type StackObject } from "../../stack/remove.ts";
 import type { StackRequest } from "../../stack/request.ts";
 import { versionLabel } from "../../stack/secret-config.ts";
+import { indentContinuationLines } from "../../text/escape.ts";
+import { listLabelReferences } from "../convert/route-references.ts";
+import { getObjectName } from "../convert/stack-plan.ts";
 
 /**
  * Returns the stack's unused networks, secrets and configs. An object is unused if neither the compose file nor any

@@ -2,8 +2,6 @@ import type { Service, ServiceCreateResponse, Task } from "../../../model/api/re
 import { type Api, ApiError, type Query } from "../../api/api.ts";
 import { encodeFilters } from "../../api/filters.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
-import { getLabelsForUpdate } from "../convert/recorded-labels.ts";
-import { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
 import type { ClientContext } from "../../context.ts";
 import { isDeepEqual } from "../../equal.ts";
 import { CliError } from "../../error.ts";
@@ -13,6 +11,8 @@ import { copyImage } from "../../stack/images.ts";
 import { type Deployment, type FileService, listPrunedKeys } from "../../stack/request.ts";
 import { listStackServices } from "../../stack/services.ts";
 import { printWarnings } from "../../stack/warnings.ts";
+import { getLabelsForUpdate } from "../convert/recorded-labels.ts";
+import { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
 import { resolveReferences, type StackFile } from "./objects.ts";
 import { getOriginQuery } from "./origin-query.ts";
 

@@ -1,10 +1,9 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import type { DeployOrder, DeployStep } from "../../../model/stack/order.ts";
-import { ApiError } from "../../api/api.ts";
 import { getRouteLabels } from "../../../model/stack/route-handover.ts";
 import { describeReservation, listUnusedReservations } from "../../../model/stack/route-reservations.ts";
-import { namespaceLabel } from "../convert/stack-plan.ts";
+import { ApiError } from "../../api/api.ts";
 import type { ClientContext } from "../../context.ts";
 import { isDeepEqual } from "../../equal.ts";
 import { CliError } from "../../error.ts";
@@ -14,6 +13,7 @@ import { removeIfExists } from "../../stack/remove.ts";
 import type { Deployment, FileService } from "../../stack/request.ts";
 import { checkRouteAuth } from "../../stack/route-auth.ts";
 import { listStackServices } from "../../stack/services.ts";
+import { namespaceLabel } from "../convert/stack-plan.ts";
 import { stopService, writeService } from "./services.ts";
 
 /** Runs the steps that `orderDeploy` has computed. */
@@ -113,12 +113,14 @@ export class StepRunner {
   }
 
   async #wait(names: readonly string[]): Promise<number> {
-    const { options, services } = this.#deployment;
+    const { options } = this.#deployment;
     if (options.detach === true) return 0;
     this.#hasWaited = true;
     const targets = [...new Set(names)].flatMap((name) => this.#written.get(name) ?? []);
     const peers = [...this.#written.values()].filter((target) => !targets.includes(target));
-    const left = services.flatMap(({ spec }) => (this.#written.has(spec.Name) ? [] : [spec.Name])).join(", ");
+    const left = this.#order.steps
+      .flatMap((step) => (step.kind === "write" && !this.#written.has(step.name) ? [step.name] : []))
+      .join(", ");
     const interruptHint = `${left === "" ? "" : `Services not deployed: ${left}. `}To continue, run the command again.`;
     const exitCode = await waitForServices(this.#context, targets, {
       ...options,

@@ -119,6 +119,17 @@ test.each([{ deploy: extension }, { "x-skien": extension["x-skein"] }])(
   },
 );
 
+test("names a removed release command, but rejects its removal when the file has a stray key", async () => {
+  const settings = { release: { command: "migrate" } };
+  await deploy("skein", { "x-skein": settings });
+  await expect(deploy("skein", { "x-skien": settings })).rejects.toThrow("would lose its release command");
+  expect(await readSettings()).toHaveProperty(["skein.release.command"]);
+  writeFileSync(`${cluster.directory}/compose.yml`, "services: { web: { image: busybox } }");
+  const line = `stack deploy --detach --resolve-image never -c compose.yml ${stack}`;
+  expect((await run("skein", `${line} --dry-run`)).stdout).toContain("removes release command");
+  expect((await run("skein", line)).stdout).toContain(`Removing release command from service ${stack}_web`);
+});
+
 test("warns that the name of a pruned service stays reserved on a shared network", async () => {
   const service = { image: "busybox" };
   const deployServices = (services: object) => {

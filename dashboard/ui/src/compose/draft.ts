@@ -72,7 +72,7 @@ export function readDraft(
   const stack = draft.stack || files.compose.name;
   const project = { directory: "/", open: (path: string) => toProjectFile(path, read(path)) };
   const loadedCompose = convertLocalMounts(files, { stack: stack || "stack", project, state });
-  const { compose, disabled } = loadedCompose;
+  const { compose, disabled, strayKeyServices } = loadedCompose;
   const plan = checkStack(loadedCompose, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
   if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
   // Reject a stack that the user may not access. Otherwise the plan would list all of the stack's objects as new,
@@ -93,7 +93,7 @@ export function readDraft(
   const getRegistryAuth = (image: string): Promise<string | undefined> =>
     Promise.resolve(getRegistryAuthHeader(draft, image));
   return {
-    request: { stack, compose, disabled, plan, options, getRegistryAuth },
+    request: { stack, compose, disabled, strayKeyServices, plan, options, getRegistryAuth },
     warnings: [...warnings, ...loadedCompose.warnings, ...loadedCompose.notes],
   };
 }

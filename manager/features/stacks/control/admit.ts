@@ -127,8 +127,8 @@ function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate
     hasSameSpecs(plan.services, contents.services) &&
     contents.services.every(({ name, effect }) => effect === "keep" || !written.has(name)) &&
     isSame(
-      plan.services.map(({ dependsOn }) => dependsOn),
-      contents.services.map(({ dependsOn }) => dependsOn),
+      plan.services.map(({ dependsOn, extensionLabels }) => [dependsOn, extensionLabels]),
+      contents.services.map(({ dependsOn, extensionLabels }) => [dependsOn, extensionLabels]),
     ) &&
     isSame(plan.others.map(({ name }) => name).sort(), contents.others.map(({ name }) => name).sort()) &&
     isSame(plan.registryAuths, contents.registryAuths) &&
