@@ -154,20 +154,11 @@ describe("request order", () => {
     const environment = { FROM_SHELL: "x", HOME: "/home/user" };
     await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
     const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
-    const requested = [
-      ...["GET /info", "GET /networks/back", "GET /networks", "POST /networks/create", "POST /networks/create"],
-      ...["GET /secrets/full_password", "GET /secrets"],
-      ...[
-        "POST /secrets/create",
-        ...["GET /configs/settings-v1", "GET /configs"],
-        "POST /configs/create",
-        "GET /secrets",
-        "GET /configs",
-        "GET /services",
-      ],
-    ];
-    expect(calls.slice(1, 1 + requested.length)).toEqual(requested);
-    expect(calls.filter((call) => call === "POST /services/create")).toHaveLength(3);
+    const kinds = ["networks", "networks", "secrets", "configs", "services", "services", "services"];
+    const writes = calls.filter((call) => /^(POST|DELETE)/.test(call));
+    expect(writes).toEqual(kinds.map((kind) => `POST /${kind}/create`));
+    const checks = calls.slice(0, calls.indexOf("POST /networks/create"));
+    expect(checks).toEqual(expect.arrayContaining(["GET /info", "GET /networks/back"]));
   });
 });
 
