@@ -435,7 +435,7 @@ describe("with the real planner", () => {
     expect(spec("blog_web")).toBeUndefined();
     await user.press("Deploy");
     await user.waitForText("blog_web: 0/1");
-    planned.play("work");
+    planned.play("work", "wait 5000");
     await user.waitForText("blog is deployed");
     const [web, db] = ["blog_web", "blog_db"].map((name) => planned.rows.serviceByName(name));
     expect(web.spec.TaskTemplate.ContainerSpec.Image).toMatch(/^r.example\/blog:7@/);
@@ -469,8 +469,8 @@ describe("with the real planner", () => {
     await user.press("Deploy");
     await user.waitForText("Creating service shop_dump");
     expect(spec("shop_backup")).toBeUndefined();
-    await user.press("Stop deploy");
-    await user.waitForText("Changes that a manager had already accepted were not rolled back.");
+    await user.press("Stop watching");
+    await user.waitForText("Deploy of shop continues in the background");
   });
 
   test("deploys a pasted compose file with only the user's permissions", async () => {
@@ -491,8 +491,7 @@ describe("with the real planner", () => {
       await page.getByRole("alert").getByText(error).waitFor();
     }
     await user.paste(file("privileged: true"));
-    await user.plan();
-    await user.press("Deploy");
+    await user.press("Preview changes");
     await page
       .getByRole("alert")
       .getByText(/privileged/)

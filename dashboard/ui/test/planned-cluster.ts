@@ -1,8 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { SkeinError } from "../../../base/error.ts";
 import { skein } from "../../../cli/test/session.ts";
+import type { ComponentPort } from "../../../manager/api/backend.ts";
 import { convertEvent } from "../../../manager/api/convert/event.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
+import { enableStackRevisions } from "../../../manager/features/stacks/test/client.ts";
 import { explainService } from "../../../manager/plan/explain.ts";
 import { simulateOutage } from "../../../manager/plan/outage.ts";
 import { isUpToDate } from "../../../manager/plan/reconcile/outdated.ts";
@@ -51,12 +53,20 @@ export class PlannedCluster {
       for (const change of applied) manager.emitChange(change);
       for (const listener of node.commitListeners) listener(applied);
     };
+    const getFake = manager.getComponent.bind(manager);
+    // This component uses only the port's view.
+    const port = { view: manager.view } as ComponentPort;
+    manager.getComponent = (create) => (create.name === "createUnrestrictedReader" ? create(port) : getFake(create));
     this.play("nodes w1 w2");
+    enableStackRevisions(world);
   }
 
-  /** Runs commands of the planner's scenario language. */
+  /** Runs commands of the planner's scenario language, each followed by a step of the stack controller. */
   play(...lines: readonly string[]): void {
-    for (const line of lines) this.#script.run(line);
+    for (const line of lines) {
+      this.#script.run(line);
+      for (const { id } of [...this.rows.all("stack")]) this.#script.world.mustRun({ kind: "advanceStack", id });
+    }
   }
 
   async skein(...words: readonly string[]): Promise<string> {
@@ -74,7 +84,7 @@ export class PlannedCluster {
   async deployShop(): Promise<void> {
     writeFileSync(`${this.#cluster.endpoint.directory}/compose.yml`, shopFile);
     await this.skein("stack", "deploy", "--detach");
-    this.play("work");
+    this.play("work", "wait 5000");
   }
 
   pathOf(service: string): string {

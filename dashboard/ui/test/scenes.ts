@@ -213,8 +213,13 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await user.press("Deploy");
   await user.waitForText("tasks replaced");
   await tour.show("progress");
-  await user.press("Stop deploy");
-  await user.waitForText("did not finish");
+  await user.press("Stop watching");
+  await page.getByRole("link", { name: "View history" }).click();
+  await page.getByRole("list", { name: "Services" }).waitFor();
+  await tour.show("stack-history");
+  await user.press("Roll back to this revision");
+  await page.getByRole("list", { name: "Plan" }).waitFor();
+  await tour.showDialog("stack-rollback");
 }
 
 /** A canary update that awaits promotion, a rolling update, an automatic rollback and a paused update. */

@@ -8,7 +8,8 @@ import { createBrowserContext } from "./context.ts";
 import { addDroppedFiles, type Draft, emptyDraft, readDraft } from "./draft.ts";
 
 export interface DeployState {
-  readonly step: "edit" | "plan" | "running" | "done" | "failed";
+  /** A deploy is `running` while it needs this tab, and `watching` once the managers have accepted it. */
+  readonly step: "edit" | "plan" | "running" | "watching" | "detached" | "done" | "failed";
   readonly draft: Draft;
   readonly stack: string;
   readonly changes: readonly StackChange[];
@@ -48,7 +49,7 @@ class Deployment {
 
   /** Returns to the editor and cancels planning. Does nothing while a deploy is running. */
   edit(part: Partial<Draft> = {}): void {
-    if (this.#state.step === "running") return;
+    if (this.#state.step === "running" || this.#state.step === "watching") return;
     this.stop();
     this.#updateState({ ...initialState, draft: { ...this.#state.draft, ...part } });
   }
@@ -72,7 +73,7 @@ class Deployment {
     });
   }
 
-  /** Stops the deploy. Like Ctrl-C, this does not undo requests that were already sent. */
+  /** Like Ctrl-C, this does not stop a deploy that the managers have accepted. */
   stop(): void {
     this.#abortController.abort(
       new Error("Deploy stopped. Changes that a manager had already accepted were not rolled back."),
@@ -103,10 +104,15 @@ class Deployment {
     this.#updateState({ step: "running" });
     try {
       const context = createBrowserContext((text) => this.#updateState({ output: this.#state.output + text }), signal);
-      const code = await deployStack(context, (await this.#readDraft(signal)).request);
+      const onAccepted = (): void => {
+        removeEventListener("beforeunload", confirmUnload);
+        this.#updateState({ step: "watching" });
+      };
+      const code = await deployStack(context, { ...(await this.#readDraft(signal)).request, onAccepted });
       this.#updateState({ step: code === 0 ? "done" : "failed" });
     } catch (error) {
-      this.#updateState({ step: "failed", error: getErrorMessage(error) });
+      const isDetached = signal.aborted && this.#state.step === "watching";
+      this.#updateState(isDetached ? { step: "detached" } : { step: "failed", error: getErrorMessage(error) });
     } finally {
       removeEventListener("beforeunload", confirmUnload);
     }

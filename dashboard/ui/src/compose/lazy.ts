@@ -4,3 +4,4 @@ import { lazy } from "react";
 
 export const ComposeText = lazy(async () => ({ default: (await import("./compose-text.tsx")).ComposeText }));
 export const SpecDiff = lazy(async () => ({ default: (await import("./spec-diff.tsx")).SpecDiff }));
+export const RollbackDialog = lazy(async () => ({ default: (await import("./rollback-dialog.tsx")).RollbackDialog }));

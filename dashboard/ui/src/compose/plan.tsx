@@ -13,8 +13,13 @@ const effects: readonly (readonly [effect: StackChange["effect"], tone: Tone])[]
   ["keep", "off"],
 ];
 
-/** Lists the changes that a deploy will make. */
-export function Plan({ changes }: { readonly changes: readonly StackChange[] }): ReactNode {
+interface PlanProps {
+  readonly changes: readonly StackChange[];
+  readonly source?: "file" | "revision";
+}
+
+/** Lists the changes that a deploy or a rollback will make. */
+export function Plan({ changes, source = "file" }: PlanProps): ReactNode {
   const groups = effects.map(([effect, tone]) => ({
     effect,
     tone,
@@ -25,7 +30,7 @@ export function Plan({ changes }: { readonly changes: readonly StackChange[] }):
     .map(({ effect, of: items }) => `${items.length} to ${effect}`);
   return (
     <>
-      <p>{counts.length === 0 ? "No changes. The stack already matches the file." : `${counts.join(", ")}.`}</p>
+      <p>{counts.length === 0 ? `No changes. The stack already matches the ${source}.` : `${counts.join(", ")}.`}</p>
       <ul className="plan" aria-label="Plan">
         {groups.flatMap(({ effect, tone, of: items }) =>
           items.map(({ kind, name, details, before, after }) => (

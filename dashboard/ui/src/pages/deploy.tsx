@@ -14,10 +14,7 @@ import { useCluster } from "../data/live.ts";
 import { getStackPath, useRole } from "../data/navigation.ts";
 import "../compose/deploy.css";
 
-/**
- * The deploy flow: edit, plan, deploy. The compose file is parsed in the browser, and managers receive ordinary API
- * requests.
- */
+/** The deploy flow: edit, plan, deploy. The browser parses the compose file, and the managers apply it. */
 export function DeployPage(): ReactNode {
   const state = useDeployment();
   const { step, stack, draft, error } = state;
@@ -26,6 +23,8 @@ export function DeployPage(): ReactNode {
     edit: "Deploy a stack",
     plan: `Plan for ${stack}`,
     running: `Deploying ${stack}`,
+    watching: `Deploying ${stack}`,
+    detached: `Deploy of ${stack} continues in the background`,
     done: `${stack} is deployed`,
     failed: `Deploy of ${stack} did not finish`,
   }[step];
@@ -34,8 +33,8 @@ export function DeployPage(): ReactNode {
     heading.current?.focus();
     scrollTo(0, 0);
   }, [step]);
-  // After a successful deploy, return to the editor on the next visit.
-  useEffect(() => () => void (deployment.snapshot().step === "done" && deployment.edit()), []);
+  // Unless the deploy has failed or is being watched, return to the editor on the next visit.
+  useEffect(() => () => void (["done", "detached"].includes(deployment.snapshot().step) && deployment.edit()), []);
   if (!useRole("deploy")) return <AccessDenied />;
   return (
     <>
@@ -53,6 +52,7 @@ export function DeployPage(): ReactNode {
             {warning}
           </p>
         ))}
+      {step === "watching" && <p className="soft">The deploy continues if you close this tab.</p>}
       {step !== "edit" && step !== "plan" && <Progress state={state} />}
       <div className="next">
         {error !== "" && (
@@ -92,6 +92,12 @@ function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly sta
         Stop deploy
       </button>
     );
+  if (step === "watching")
+    return (
+      <button type="button" onClick={() => deployment.stop()}>
+        Stop watching
+      </button>
+    );
   if (step === "edit") {
     return (
       <>
@@ -118,6 +124,11 @@ function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly sta
       <button type="button" onClick={() => deployment.edit()}>
         Back to editor
       </button>
+      {(step === "failed" || step === "detached") && (
+        <Link href={`${getStackPath(stack)}/history`} className="button">
+          View history
+        </Link>
+      )}
       {step === "plan" ? (
         <button type="button" className="primary" aria-busy={isBusy} onClick={() => deployment.deploy()}>
           Deploy

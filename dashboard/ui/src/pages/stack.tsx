@@ -9,6 +9,7 @@ import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { StackMap } from "../components/service/stack-map.tsx";
 import { StackActions } from "../components/stack/actions.tsx";
+import { StackHistory } from "../components/stack/history.tsx";
 import { StackResources } from "../components/stack/resources.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
 import { useEditStack } from "../components/stack/use-edit-stack.ts";
@@ -25,7 +26,7 @@ import { usePermission } from "../data/permission.ts";
 import { sortByDistanceFromPublishedPorts } from "../data/stack-graph.ts";
 
 /** The first tab has the path "map", so that existing links keep working. */
-const tabNames = { map: "Services", logs: "Logs", resources: "Resources", compose: "Compose" };
+const tabNames = { map: "Services", logs: "Logs", resources: "Resources", history: "History", compose: "Compose" };
 
 export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
@@ -69,7 +70,8 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         )}
         {tab === "resources" && <StackResources stack={name} rows={rows} />}
         {tab === "logs" && <StackLogs name={name} rows={rows} />}
-        {!["compose", "resources", "logs"].includes(tab) && <StackServices name={name} rows={rows} />}
+        {tab === "history" && <StackHistory key={name} stack={name} />}
+        {!["compose", "history", "resources", "logs"].includes(tab) && <StackServices name={name} rows={rows} />}
       </div>
     </>
   );

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
-import { PlannedCluster } from "../planned-cluster.ts";
+import { PlannedCluster, shopFile } from "../planned-cluster.ts";
 
 setUpDashboardTests();
 
@@ -47,4 +47,32 @@ test("asks for a mounted file, and uploads it once the user has added it", async
   await expect
     .poll(() => planned.rows.serviceByName("blog_web")?.spec.TaskTemplate.ContainerSpec, { timeout: 60_000 })
     .toMatchObject({ Configs: [{ File: { Name: "/site.conf" } }] });
+});
+
+test("finishes a deploy without its page, lists it in the history, and rolls it back", async () => {
+  const getImage = () => planned.rows.serviceByName("shop_web")?.spec.TaskTemplate.ContainerSpec.Image;
+  const finish = (): void => planned.play(...Array(4).fill(["work", "wait 10000"]).flat());
+  await planned.deployShop();
+  await open("/deploy");
+  await user.paste(shopFile.replace("web:1.4", "web:1.5"));
+  await page.getByLabel("Environment variables").fill("PASSWORD=hunter2");
+  await user.plan();
+  await user.press("Deploy");
+  await user.waitForText("The deploy continues if you close this tab.");
+  await page.goto(new URL("/stacks/shop/history", page.url()).href);
+  const newest = page.getByRole("list", { name: "Revisions" }).getByRole("listitem").first();
+  await newest.getByText("deploying").waitFor();
+  finish();
+  await newest.getByText("succeeded").waitFor();
+  await user.press("Roll back to this revision");
+  const dialog = page.getByRole("dialog", { name: "Roll back shop to revision 1" });
+  await dialog.getByText("1 to restart.").waitFor();
+  expect([getImage(), await user.findAxeViolations()]).toEqual([expect.stringContaining("web:1.5"), []]);
+  await user.press("Roll back", dialog);
+  await newest.getByText("rollback to revision 1").waitFor();
+  expect(getImage()).toContain("web:1.4");
+  cluster.endpoint.caller = { name: "eve", role: "view" };
+  await page.reload();
+  await newest.waitFor();
+  expect(await page.getByRole("button", { name: "Roll back to this revision" }).count()).toBe(0);
 });

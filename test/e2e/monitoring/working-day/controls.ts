@@ -45,7 +45,7 @@ export const clusterPages: readonly PageControls[] = [
  * Returns the pages of a stack and of its objects, with the controls that they have at the end of the simulated day.
  */
 export async function listStackPages({ name }: Stack): Promise<readonly PageControls[]> {
-  const stackTabs = ["Services", "Logs", "Resources", "Compose"];
+  const stackTabs = ["Services", "Logs", "Resources", "History", "Compose"];
   const stackActions = ["Edit and deploy", "Restart", "Stop", "Remove"];
   const serviceTabs = ["Summary", "Tasks", "Logs", "Usage", "History", "Compose", "Spec"];
   const serviceActions = ["Edit", "Scale", "Restart", "Rebalance", "Stop", "Remove", "Console"];

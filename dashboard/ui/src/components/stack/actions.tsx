@@ -7,7 +7,11 @@ import { ActionDialog } from "../action.tsx";
 import { formatCommand } from "../volume/shared.tsx";
 
 const actions = {
-  start: { label: "Start", Icon: Play, effect: "Starts the stopped services, dependencies first." },
+  start: {
+    label: "Start",
+    Icon: Play,
+    effect: "Starts the services that were stopped with the stack, dependencies first.",
+  },
   restart: {
     label: "Restart",
     Icon: RotateCw,

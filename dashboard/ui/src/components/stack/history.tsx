@@ -1,0 +1,115 @@
+import { History } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { StackRevisionDetails, StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
+import { RollbackDialog } from "../../compose/lazy.ts";
+import { usePermission } from "../../data/permission.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { LazyBoundary } from "../boundary.tsx";
+import { Badge, LoadingOrError, type Tone } from "../common.tsx";
+import { formatDateTime } from "../format.ts";
+import { EmptyState } from "../ui/layout.tsx";
+import { RequestErrors } from "../volume/shared.tsx";
+import "../service/history.css";
+
+/** A revision can finish without a change to any service, so the live updates are not enough. */
+const pollIntervalMs = 2_000;
+const maxNames = 8;
+
+const tones: Readonly<Record<StackRevisionState, Tone>> = {
+  deploying: "busy",
+  paused: "busy",
+  succeeded: "good",
+  failed: "bad",
+  superseded: "off",
+  cancelled: "off",
+};
+
+/** Lists the stack's revisions, newest first. Each successful revision has a rollback button. */
+export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
+  const [target, setTarget] = useState<number>();
+  const mayDeploy = usePermission("deploy", stack);
+  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/revisions`;
+  const { data, error, isNotFound } = usePolling<readonly StackRevisionSummary[]>(path, String(target), pollIntervalMs);
+  if (isNotFound === true || data?.length === 0)
+    return (
+      <EmptyState icon={History} title="No revisions">
+        {isNotFound === true
+          ? "A manager runs a version without the stack history. Upgrade Skein on all managers."
+          : "The history starts when the dashboard or the skein CLI deploys a change to this stack."}
+      </EmptyState>
+    );
+  if (data === undefined) return <LoadingOrError error={error} />;
+  return (
+    <>
+      <RequestErrors errors={[error]} />
+      <ol className="revisions" aria-label="Revisions">
+        {data.toReversed().map((revision, index) => {
+          const { Number: number, State, CreatedAt, Message, Error: failure, IsRollbackTarget } = revision;
+          return (
+            <li key={number}>
+              <div className="revision-header">
+                <b>Revision {number}</b>
+                <Badge tone={tones[State]}>{State}</Badge>
+                <span className="soft">
+                  <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time> · {describeRevision(stack, revision)}
+                </span>
+                {mayDeploy && State === "succeeded" && (index > 0 || IsRollbackTarget) && (
+                  <button type="button" onClick={() => setTarget(number)}>
+                    Roll back to this revision
+                  </button>
+                )}
+              </div>
+              {Message && <p className="revision-text">{Message}</p>}
+              {failure && (
+                <div className="revision-failure">
+                  <p>{failure}</p>
+                </div>
+              )}
+              {index === 0 && State !== "succeeded" && <ServiceStates path={`${path}/${number}`} />}
+            </li>
+          );
+        })}
+      </ol>
+      {target !== undefined && (
+        <LazyBoundary>
+          <RollbackDialog stack={stack} to={target} onClose={() => setTarget(undefined)} />
+        </LazyBoundary>
+      )}
+    </>
+  );
+}
+
+function describeRevision(stack: string, revision: StackRevisionSummary): string {
+  const { Kind, RollbackTo, By, Changed, SupersededBy, RolledBackBy } = revision;
+  const action = { deploy: "deploy", rollback: `rollback to revision ${RollbackTo}`, import: "existing services" }[
+    Kind
+  ];
+  const names = Changed.slice(0, maxNames).map((name) => name.replace(`${stack}_`, ""));
+  return [
+    By === undefined ? action : `${action} by ${By}`,
+    names.join(", ") + (Changed.length > maxNames ? ` and ${Changed.length - maxNames} more` : ""),
+    SupersededBy && `superseded by revision ${SupersededBy}`,
+    RolledBackBy && `rolled back by revision ${RolledBackBy}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+/** Shows how far an unfinished or failed revision has come. */
+function ServiceStates({ path }: { readonly path: string }): ReactNode {
+  const { data, error } = usePolling<StackRevisionDetails>(path, "", pollIntervalMs);
+  if (data === undefined) return <LoadingOrError error={error} />;
+  const describeSpec = (number: number): string => (number === 0 ? "a modified spec" : `revision ${number}`);
+  return (
+    <ul className="revision-text" aria-label="Services">
+      {data.Services.filter(({ Effect, State }) => Effect !== "keep" || State !== "converged").map(
+        ({ Name, State, Runs }) => (
+          <li key={Name}>
+            <b>{Name}</b> {State}
+            {Runs.length > 0 && <span className="soft"> · runs {Runs.map(describeSpec).join(" and ")}</span>}
+          </li>
+        ),
+      )}
+    </ul>
+  );
+}

@@ -1,0 +1,59 @@
+import { type ReactNode, useEffect, useState } from "react";
+import { getErrorMessage } from "../../../../base/error.ts";
+import { postRevision } from "../../../../client/stack/revisions.ts";
+import { previewRollback, type RollbackPreview } from "../../../../client/stack/rollback.ts";
+import type { StackRollbackRequest } from "../../../../model/stack/api.ts";
+import { ActionDialog } from "../components/action.tsx";
+import { LoadingOrError } from "../components/common.tsx";
+import { formatCommand } from "../components/volume/shared.tsx";
+import { createBrowserContext } from "./context.ts";
+import { Plan } from "./plan.tsx";
+import "./deploy.css";
+
+interface RollbackDialogProps {
+  readonly stack: string;
+  readonly to: number;
+  readonly onClose: () => void;
+}
+
+/** Shows the dry run of a stack rollback, and submits it. The history then shows the progress. */
+export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): ReactNode {
+  const [preview, setPreview] = useState<RollbackPreview>();
+  const [error, setError] = useState("");
+  useEffect(() => {
+    const controller = new AbortController();
+    previewRollback(createBrowserContext(undefined, controller.signal).api, { stack, to }).then(
+      setPreview,
+      (reason: unknown) => controller.signal.aborted || setError(getErrorMessage(reason)),
+    );
+    return () => controller.abort();
+  }, [stack, to]);
+  const submit = async (signal: AbortSignal): Promise<void> => {
+    const context = createBrowserContext(undefined, signal);
+    const current = await previewRollback(context.api, { stack, to });
+    setPreview(current);
+    if (JSON.stringify(current) !== JSON.stringify(preview))
+      throw new Error("The stack has changed since this plan was created. Review the updated plan.");
+    const request: StackRollbackRequest = { To: to };
+    await postRevision(context, stack, "rollback", request);
+  };
+  return (
+    <ActionDialog
+      label="Roll back"
+      title={`Roll back ${stack} to revision ${to}`}
+      description="Restores the revision's services, images, files and secrets. Only services that differ are restarted."
+      command={formatCommand(`stack rollback --to ${to}`, stack)}
+      size="wide"
+      isSubmitDisabled={preview === undefined}
+      run={submit}
+      onClose={onClose}
+    >
+      {preview?.warnings.map((warning) => (
+        <p key={warning} className="error warning">
+          {warning}
+        </p>
+      ))}
+      {preview === undefined ? <LoadingOrError error={error} /> : <Plan changes={preview.changes} source="revision" />}
+    </ActionDialog>
+  );
+}
