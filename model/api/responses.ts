@@ -1,7 +1,7 @@
-import type { StopCause } from "../labels/stopped.ts";
 import type { AccessRole } from "../cluster/access.ts";
 import type { SwarmSpec } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
+import type { StopCause } from "../labels/stopped.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { NodeSpec, Node as StoredNode } from "../node/node.ts";
 import type { OperationKind } from "../operation/operation.ts";

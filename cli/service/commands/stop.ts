@@ -1,6 +1,6 @@
-import { printStopWarnings } from "../../../client/service/stop-warnings.ts";
 import { postServiceAction } from "../../../client/service/action.ts";
 import type { WaitTarget } from "../../../client/service/convergence.ts";
+import { printStopWarnings } from "../../../client/service/stop-warnings.ts";
 import { type ServiceWaitOptions, waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { type Context, command } from "../../command.ts";

@@ -1,13 +1,13 @@
-import { clusterNameLabel } from "../../../model/cluster/name.ts";
-import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { clusterNameLabel } from "../../../model/cluster/name.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { convertSwarm } from "../convert/swarm.ts";
+import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";

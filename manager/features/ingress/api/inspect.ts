@@ -1,4 +1,3 @@
-import { isStopped } from "../../../../model/labels/stopped.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import { buildProxyState } from "../../../../ingress/assigned-state.ts";
@@ -9,6 +8,7 @@ import { getCertificateId } from "../../../../model/http/certificate.ts";
 import { getCoveringWildcard } from "../../../../model/http/claims.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { getItemKey } from "../../../../model/task/assignment.ts";
 import { getListedTaskName, listVisibleServices } from "../../../api/rows.ts";
