@@ -31,7 +31,7 @@ export async function confirmDataLoss(
   if (!(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
 }
 
-export async function confirm({ terminal, signal }: Context): Promise<boolean> {
+async function confirm({ terminal, signal }: Context): Promise<boolean> {
   terminal.warn("Continue? [y/N] ");
   // Ctrl-C and the end of input close the reader.
   const reader = createInterface({ input: process.stdin, signal });
