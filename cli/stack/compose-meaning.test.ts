@@ -64,6 +64,36 @@ test("denies a limited user the container_name of a hidden service on the stack'
   );
 });
 
+test("restricts a limited user's container_name like an alias", async () => {
+  cluster.callAs({ name: "ann", role: "deploy", stacks: ["shop"] });
+  await deploy({ services: { db: { image: "a", container_name: "vault" } } });
+  expect(getService("db").restrictedNames?.map(({ name }) => name)).toContain("vault");
+});
+
+test.each([[[]], [["node.hostname == w2"]]])(
+  "creates volumes on one node if a later service with the constraints %j mounts them all",
+  async (constraints) => {
+    cluster.play("nodes w1 w2");
+    const services = {
+      db: { image: "a", volumes: ["a:/a"] },
+      app: { image: "a", volumes: ["b:/b"] },
+      backup: {
+        image: "a",
+        volumes: ["a:/a", "b:/b"],
+        depends_on: ["db", "app"],
+        deploy: { placement: { constraints } },
+      },
+      unrelated: { image: "a", volumes: ["c:/c"], depends_on: ["db"] },
+    };
+    await deploy({ services, volumes: { a: {}, b: {}, c: {} } });
+    const [db, app, backup, unrelated] = Object.keys(services).map((key) =>
+      assertPresent([...cluster.world.state.tasksOfService(getService(key).id)][0]?.nodeId, key),
+    );
+    expect([db, app]).toEqual([backup, backup]);
+    expect(unrelated).not.toBe(backup);
+  },
+);
+
 test("exports tmpfs options", async () => {
   await deploy({ services: { db: { image: "a", tmpfs: "/run:size=1k,exec" } } });
   expect((await run("stack", "export", "shop")).stdout).toContain("/run:size=1024,exec");

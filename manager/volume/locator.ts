@@ -36,6 +36,7 @@ import {
   formatOtherCopyHint,
   formatSplitVolumesHint,
 } from "./hints.ts";
+import { listVolumeGroupNodes } from "./volume-groups.ts";
 import { formatLostDataHint } from "./recovery.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
@@ -225,7 +226,8 @@ export class VolumeLocator {
       .sort();
     if (nodeId !== undefined) return { kind: "node", nodeId };
     const empty = volumes.flatMap(({ copies }) => copies.filter((copy) => this.#isUsable(copy)));
-    return { kind: "anywhere", preferred: empty.map((copy) => copy.nodeId) };
+    const groupNodes = listVolumeGroupNodes(this.#view, this.#service);
+    return { kind: "anywhere", preferred: [...groupNodes, ...empty.map((copy) => copy.nodeId)] };
   }
 
   /**

@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { containerNameLabel } from "../../../model/labels/stack.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import type { RestrictedName, Service } from "../../../model/service/service.ts";
@@ -43,7 +44,9 @@ function listNames(service: Service): readonly NetworkName[] {
   const names = listRevisions(service).flatMap(({ spec }) => {
     const { Hostname = "" } = spec.TaskTemplate.ContainerSpec;
     return getNetworks({ spec }).flatMap(({ Target, Aliases = [] }) =>
-      [...Aliases, Hostname].filter((name) => name !== "").map((name) => ({ network: Target, name })),
+      [...Aliases, Hostname, spec.Labels[containerNameLabel] ?? ""]
+        .filter((name) => name !== "")
+        .map((name) => ({ network: Target, name })),
     );
   });
   return [...new Map(names.map((entry) => [`${entry.network}/${entry.name}`, entry])).values()];
