@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { volumeId } from "../model/cluster/volume.ts";
 
 /*
  * Checks the rules in docs/internals/directories.md, as far as they can be automated. The test deliberately scans the

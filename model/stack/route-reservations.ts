@@ -67,7 +67,7 @@ export function listUnusedReservations<Service extends { readonly Spec: NamedLab
   );
 }
 
-export function filterReservations<Service extends { readonly Spec: NamedLabels }>(
+function filterReservations<Service extends { readonly Spec: NamedLabels }>(
   services: readonly Service[],
 ): readonly Service[] {
   return services.filter(({ Spec }) => isReservation(Spec));
