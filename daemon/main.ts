@@ -65,7 +65,7 @@ async function main(): Promise<void> {
     await clearHost(settings, log);
     return;
   }
-  startDnsWatchdog(entryPoint, settings.stateDir, log);
+  startDnsWatchdog(entryPoint, settings, log);
   const daemonPromise = import("./start.ts").then(({ startDaemon }) =>
     startDaemon({ settings, activatedSocket, log, logHistory, onFatal: onFatalError }),
   );

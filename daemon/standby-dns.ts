@@ -40,7 +40,7 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
     return;
   }
   // `skeind --clear` removes this directory.
-  const isNeeded = (): boolean => existsSync(getStatePaths(stateDir).network) && !isMainResolverListening();
+  const isNeeded = (): boolean => existsSync(getStatePaths(stateDir).network) && !isMainResolverListening(pluginDir);
   // If skeind keeps crashing, later standby processes find the port in use, and exit. This process therefore checks
   // again after it has released the port.
   let hasTasks = true;

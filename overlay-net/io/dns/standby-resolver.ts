@@ -93,8 +93,11 @@ export function getPluginSocketPath(pluginDir: string): string {
 }
 
 /** Whether skeind's resolver is listening. Its TCP socket is not checked, because a host can have very many of those. */
-export function isMainResolverListening(): boolean {
+export function isMainResolverListening(pluginDir: string): boolean {
   // Matches the unconnected sockets that are bound to a single address.
   const sockets = readFileSync("/proc/net/udp", "utf8").matchAll(/: (?!0{8})\w{8}:(\w{4}) 0{8}:0{4} /g);
-  return [...sockets].some(([, port = ""]) => resolverPorts.some((own) => own === Number.parseInt(port, 16)));
+  const ports = new Set([...sockets].map(([, port = ""]) => Number.parseInt(port, 16)));
+  if (resolverPorts.some((port) => ports.has(port))) return true;
+  // After a downgrade, skeind may listen on port 53. Other DNS servers use that port too, so check that skeind is running.
+  return ports.has(53) && readFileSync("/proc/net/unix", "utf8").includes(` ${getPluginSocketPath(pluginDir)}\n`);
 }

@@ -106,3 +106,9 @@ test("keeps serving while nodes are downgraded one at a time", async () => {
   await waitUntilServing(5);
   await scale(6);
 });
+
+test("leaves DNS to the older version after the downgrade", async () => {
+  const hasStandbyResolver = (host: string): boolean =>
+    findHostProcesses(readProcesses(), lab.host(host)).all.some(({ argv }) => argv.includes("--standby-dns"));
+  await expect.poll(() => nodeNames.filter(hasStandbyResolver), { timeout: 60_000 }).toEqual([]);
+});
