@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { getConditions } from "../../model/node/condition.ts";
 import { isRunning } from "../../model/task/task.ts";
+import { findProblems } from "../api/overview/problem.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
 /** Starts five nodes, and one task of `web` on w1 that may also run elsewhere. */
@@ -112,6 +113,17 @@ describe("network faults", () => {
     expect(listWebNodes().sort()).toEqual(["w1", "w2"]);
     play(...events, "work");
     expect(listWebNodes()).toEqual([expect.not.stringMatching("w1")]);
+  });
+
+  test("reports a database that other nodes cannot reach, until the data path returns", () => {
+    const { world, play } = startCluster("network=app", "network app", "create db network=app volume=data:/data");
+    const listProblems = () => findProblems(world.state, 0).filter(({ about }) => about.kind === "service");
+    play(...isolate, "work");
+    expect(listProblems()).toMatchObject([
+      { title: "db is unreachable from other nodes", cause: expect.stringContaining("skein service move db") },
+    ]);
+    play("describe w1 mesh=managers", "describe w2 unreachable=", "work");
+    expect(listProblems()).toEqual([]);
   });
 
   test("stops a moved task that shares no network with the node's database", () => {

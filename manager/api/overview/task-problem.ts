@@ -5,6 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { describeIsolatedService } from "../../../model/node/isolation.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -37,6 +38,7 @@ export function findTaskProblems(
   const unreported = tasks.filter(({ slot }) => !reportedSlots.includes(slot));
   const finding =
     checkRoutePorts(service, tasks) ??
+    checkIsolation(view, service) ??
     checkMissingTasks(view, service, { tasks, unreported }, now) ??
     checkPendingSuccessors(view, spec.Name, unreported, now) ??
     checkCrashLoop(view, spec.Name, tasks, now);
@@ -79,6 +81,11 @@ function checkRoutePorts(service: Service, tasks: readonly Task[]): Finding | un
     task: task.id,
     action: { kind: "edit" },
   };
+}
+
+function checkIsolation(view: View, service: Service): Finding | undefined {
+  const isolation = describeIsolatedService(view, service);
+  return isolation && { ...isolation, level: "error", command: "skein doctor" };
 }
 
 function checkMissingTasks(

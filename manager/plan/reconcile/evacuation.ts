@@ -6,6 +6,7 @@ import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { needsDataPath } from "../../../model/network/requirements.ts";
 import { findCondition, getConditions, type NodeCondition } from "../../../model/node/condition.ts";
+import { isIsolated } from "../../../model/node/isolation.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
@@ -55,13 +56,6 @@ export function staysWithLocalData(
     attachments.some(({ networkId }) => networks.has(networkId));
   return [...view.tasksOfNode(node.id)].some(
     (other) => other.status.state === "running" && mountsData(other) && sharesNetwork(other),
-  );
-}
-
-/** Whether tasks leave the node because other nodes cannot reach it. */
-export function isIsolated(node: Node | undefined): boolean {
-  return (
-    node?.conditions !== undefined && findCondition(node, ({ evacuates }) => evacuates === "networked") !== undefined
   );
 }
 

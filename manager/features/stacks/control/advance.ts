@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { limits } from "../../../../base/limit.ts";
+import { describeIsolatedService } from "../../../../model/node/isolation.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
@@ -123,6 +124,8 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
     const health = evaluateHealth(draft, service);
     if (isJob(service.spec) && hasJobFailed(health))
       return [`job ${name} has failed, which does not stop a rollback. For details, run: skein service logs ${name}`];
+    const isolation = describeIsolatedService(draft, service);
+    if (isolation !== undefined) return [`service ${isolation.title}, because ${isolation.cause}`];
     const isUnconfirmed = health.kind === "running" && health.isUnconfirmed === true;
     return isUnconfirmed ? [`service ${name} may not be running, because the node of a task is down`] : [];
   });
