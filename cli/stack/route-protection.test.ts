@@ -131,7 +131,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
       // A service that has rolled back may have restored a route that was public before.
       if (Cluster.hasOlderManager && exitCode === 0 && !names.includes(failing.slice("shop_".length)))
         guarded = intended;
-      if (exitCode !== 0) expect(stderr).toContain("failed to move the protected route");
+      // A detached deploy also reports the injected failure if the revision has already ended.
+      const causes = new RegExp(`failed to move the protected route|service ${failing} did not converge`);
+      if (exitCode !== 0) expect(stderr).toMatch(causes);
       check();
       const name = `shop_${names[pick(3)]}`;
       const step = pick(3);
