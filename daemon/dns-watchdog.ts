@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
 import type { Logger } from "../node/log.ts";
@@ -6,18 +7,31 @@ import type { Settings } from "./flags.ts";
 
 /** Set for a standby resolver that the watchdog has started. A flag would fail after a downgrade. */
 export const watchdogVariable = "SKEIN_WATCHDOG_STATE_DIR";
+/** Also set if skeind hangs. The resolver then runs until its standard input ends. */
+export const hangVariable = "SKEIN_WATCHDOG_HANG";
+
+const heartbeatIntervalMs = 5_000;
+const hangTimeoutSeconds = 15;
 
 /**
- * `read` returns when skeind exits, however it exits. The delay leaves the CPU to a skeind that restarts at once, and is
- * shorter than the tasks' DNS timeout. The paths are not arguments, so that a search for skeind does not find the shell.
+ * `read` fails when skeind exits, however it exits, and fails with a status above 128 if the heartbeats stop. Only Bash
+ * has that timeout. The delay leaves the CPU to a skeind that restarts at once, and is shorter than the tasks' DNS
+ * timeout. The paths are not arguments, so that a search for skeind does not find the shell.
  */
-const script = `read -r _; sleep 2; [ -d "$${watchdogVariable}" ] &&
+const script = `serve() {
   exec "$SKEIN_WATCHDOG_NODE" --disable-sigusr1 "$SKEIN_WATCHDOG_PROGRAM" --standby-dns \
-  --state-dir "$${watchdogVariable}" --plugin-dir "$SKEIN_WATCHDOG_PLUGIN_DIR"`;
+  --state-dir "$${watchdogVariable}" --plugin-dir "$SKEIN_WATCHDOG_PLUGIN_DIR"
+}
+while :; do
+  read -r \${BASH:+-t ${hangTimeoutSeconds}} _ && continue
+  [ $? -gt 128 ] || break
+  read -r _ | { export ${hangVariable}=1; serve; }
+done
+sleep 2; [ -d "$${watchdogVariable}" ] && serve`;
 
 /**
- * Starts a shell that becomes the standby DNS resolver when this process exits. A waiting shell needs almost no memory,
- * and works with any init system. Call this before any kernel socket is opened, because the shell could inherit it.
+ * Starts a shell that runs the standby DNS resolver when this process exits or hangs. A waiting shell needs almost no
+ * memory, and works with any init system. Call this before any kernel socket is opened, because the shell could inherit it.
  */
 export function startDnsWatchdog(entryPoint: string, { stateDir, pluginDir }: Settings, log: Logger): void {
   const env = {
@@ -27,7 +41,9 @@ export function startDnsWatchdog(entryPoint: string, { stateDir, pluginDir }: Se
     SKEIN_WATCHDOG_PLUGIN_DIR: pluginDir,
     [watchdogVariable]: resolve(stateDir),
   };
-  const shell = spawn("/bin/sh", ["-c", script], {
+  // Without --norc, Bash reads ~/.bashrc if its standard input is a socket.
+  const [program, ...flags] = existsSync("/bin/bash") ? (["/bin/bash", "--norc"] as const) : (["/bin/sh"] as const);
+  const shell = spawn(program, [...flags, "-c", script], {
     env,
     cwd: "/",
     detached: true,
@@ -35,4 +51,6 @@ export function startDnsWatchdog(entryPoint: string, { stateDir, pluginDir }: Se
   });
   shell.on("error", ({ message }) => log.warn("failed to start the DNS watchdog", { error: message })).unref();
   (shell.stdin as Socket).unref(); // The pipe to a child process is a socket.
+  const heartbeat = setInterval(() => shell.stdin.write("\n"), heartbeatIntervalMs).unref();
+  shell.stdin.on("error", () => clearInterval(heartbeat));
 }

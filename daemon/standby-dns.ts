@@ -11,7 +11,7 @@ import {
   startStandbyResolver,
 } from "../overlay-net/io/dns/standby-resolver.ts";
 import { StateStore } from "../worker/io/state/store.ts";
-import { watchdogVariable } from "./dns-watchdog.ts";
+import { hangVariable, watchdogVariable } from "./dns-watchdog.ts";
 import type { Settings } from "./flags.ts";
 
 /**
@@ -39,12 +39,19 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
     await serve(stateDir, { reason: "upgrade", isNeeded: watchRestart(pluginDir) }, log);
     return;
   }
+  if (process.env[hangVariable] !== undefined) {
+    const input = process.stdin.resume();
+    await serve(stateDir, { reason: "failure", isNeeded: () => !input.readableEnded }, log).finally(() =>
+      input.destroy(),
+    );
+    return;
+  }
   // `skeind --clear` removes this directory.
   const isNeeded = (): boolean => existsSync(getStatePaths(stateDir).network) && !isMainResolverListening(pluginDir);
   // If skeind keeps crashing, later standby processes find the port in use, and exit. This process therefore checks
   // again after it has released the port.
   let hasTasks = true;
-  while (hasTasks && isNeeded()) hasTasks = await serve(stateDir, { reason: "exit", isNeeded }, log);
+  while (hasTasks && isNeeded()) hasTasks = await serve(stateDir, { reason: "failure", isNeeded }, log);
 }
 
 /** Returns a function that is true until the running skeind has been replaced, and has had time to start. */
@@ -65,7 +72,7 @@ function watchRestart(pluginDir: string): () => boolean {
 /** Returns false at once if no task uses the resolver. */
 async function serve(
   stateDir: string,
-  { reason, isNeeded }: { readonly reason: "upgrade" | "exit"; readonly isNeeded: () => boolean },
+  { reason, isNeeded }: { readonly reason: "upgrade" | "failure"; readonly isNeeded: () => boolean },
   log: Logger,
 ): Promise<boolean> {
   const paths = getStatePaths(stateDir);

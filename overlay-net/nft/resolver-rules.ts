@@ -56,7 +56,7 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
  * quickly follows an upgrade.
  */
 export const standbyPorts = [61_553, 61_653, 61_753, 61_853] as const;
-/** The port of the standby resolver that starts after skeind has exited. */
+/** The port of the standby resolver that starts when skeind exits or hangs. */
 export const watchdogPort = 61_953;
 
 export function getStandbyTable(port: number): Script {

@@ -40,7 +40,7 @@ const placeholderMtu = 1_500;
 export async function startStandbyResolver(
   stateDir: string,
   assignments: Assignments,
-  reason: "upgrade" | "exit",
+  reason: "upgrade" | "failure",
 ): Promise<StandbyResolver | undefined> {
   const initialState = computeDesiredState(assignments, placeholderMtu);
   const clients = initialState?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];

@@ -71,7 +71,7 @@ test("the standby resolver answers DNS queries while skeind is down, and skeind 
   await eventually("skeind to answer", () => canResolve(client, "early", 1));
 });
 
-test("a task resolves names while its engine hangs, and after skeind is killed", async () => {
+test("a task resolves names while its engine or skeind hangs, and after skeind is killed", async () => {
   await waitUntilHealthy();
   const client = await createService("survivor", internalNetwork);
   const pid = (await engine("w2", "inspect", "--format", "{{.State.Pid}}", client)).trim();
@@ -93,6 +93,16 @@ test("a task resolves names while its engine hangs, and after skeind is killed",
     "the engine to take over",
     async () => !(await runInTask("nft list tables")).includes("skein-names"),
   );
+  expect(await resolves()).toBe(true);
+
+  const skeind = assertPresent(findHostProcesses(readProcesses(), lab.host("w2")).agent, "skeind");
+  sendSignal(skeind.pid, "SIGSTOP");
+  try {
+    await eventually("the standby resolver to answer for the hung skeind", resolves);
+  } finally {
+    sendSignal(skeind.pid, "SIGCONT");
+  }
+  await eventually("the standby resolver to exit after the hang", async () => !(await hasStandbyTable()));
   expect(await resolves()).toBe(true);
 
   await lab.killAgent("w2");
