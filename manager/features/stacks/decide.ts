@@ -139,7 +139,7 @@ export function getTargetHealth({ revision }: Deploy, { entry, service }: Target
   }
   if (health.kind !== "running" || entry.effect === "keep") return health;
   if (entry.effect !== "change")
-    return health.isUnconfirmed === true ? { kind: "starting", message: "the node of a new task is down" } : health;
+    return health.isOnDownNode === true ? { kind: "starting", message: "the node of a new task is down" } : health;
   // A change that replaces no task can still fail, such as another port for a route.
   const monitoredUntil = health.stableAt === 0 ? 0 : revision.stepAt + getMonitorMs(service.spec.UpdateConfig);
   return { ...health, stableAt: Math.max(health.stableAt, monitoredUntil) };

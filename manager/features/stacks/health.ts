@@ -22,8 +22,8 @@ import { isOutdated } from "../../plan/reconcile/outdated.ts";
 
 /** How far a service is from its current spec. It depends only on the service and its tasks, and not on the time. */
 export type Health =
-  /** `isUnconfirmed`: a task counts as running, although its node is down. */
-  | { readonly kind: "running"; readonly stableAt: Instant; readonly isUnconfirmed?: boolean }
+  /** `isOnDownNode`: a task counts as running, although its node is down. */
+  | { readonly kind: "running"; readonly stableAt: Instant; readonly isOnDownNode?: boolean }
   | { readonly kind: "held" }
   | Starting
   | Failed;
@@ -103,7 +103,7 @@ function evaluateSlots(service: ConfiguredService, tasksBySlot: readonly (readon
   if (running.length >= desired) {
     const plannedAt = slots.length === 0 && mode.kind !== "replicated" ? service.meta.updatedAt + planningGraceMs : 0;
     const stableAt = getMaximum([plannedAt, ...running.map((slot) => slot.stableAt)]);
-    return { kind: "running", stableAt, isUnconfirmed: running.some(({ isUnconfirmed }) => isUnconfirmed) };
+    return { kind: "running", stableAt, isOnDownNode: running.some(({ isOnDownNode }) => isOnDownNode) };
   }
   const failed = slots.find((slot) => slot.kind === "failed");
   if (failed !== undefined) return failed;
@@ -123,7 +123,7 @@ function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Healt
   const ready = tasks.filter((task) => isRunning(task) && getClosedPorts(service, task) === undefined);
   const confirmed = ready.find(({ away }) => away === undefined);
   if (confirmed !== undefined) return { kind: "running", stableAt: getStableAt(confirmed, tasks, spec.UpdateConfig) };
-  if (ready.length > 0) return { kind: "running", stableAt: 0, isUnconfirmed: true };
+  if (ready.length > 0) return { kind: "running", stableAt: 0, isOnDownNode: true };
   const closed = getClosedPorts(service, live);
   if (closed?.isOverdue === true) return toTaskFailure(live, describeClosedPorts(closed));
   const crash = findCrash(live, tasks);

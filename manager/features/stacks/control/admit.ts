@@ -100,7 +100,7 @@ function isDeployed(draft: Draft, { proposal, checked, contents }: Candidate, { 
   if (hasHistory(draft, proposal.id) && contents.services.some(({ specId }) => !recordedIds.has(specId))) return false;
   const isHealthy = checked.services.every(({ after }) => {
     const health = evaluateHealth(draft, after);
-    return health.kind === "running" && health.stableAt <= context.now && health.isUnconfirmed !== true;
+    return health.kind === "running" && health.stableAt <= context.now && health.isOnDownNode !== true;
   });
   return isHealthy && countBytes(checked.outcome.changes()) < storedBytesMax;
 }

@@ -126,8 +126,8 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
       return [`job ${name} has failed, which does not stop a rollback. For details, run: skein service logs ${name}`];
     const isolation = describeIsolatedService(draft, service);
     if (isolation !== undefined) return [`service ${isolation.title}, because ${isolation.cause}`];
-    const isUnconfirmed = health.kind === "running" && health.isUnconfirmed === true;
-    return isUnconfirmed ? [`service ${name} may not be running, because the node of a task is down`] : [];
+    const isOnDownNode = health.kind === "running" && health.isOnDownNode === true;
+    return isOnDownNode ? [`service ${name} may not be running, because the node of a task is down`] : [];
   });
 }
 
