@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { userInfo } from "node:os";
 import { canCreateNamespace } from "../../deploy/setup/namespaces.ts";
 
 /* Conditions for single tests. The requirements of whole files are in needs.ts. */
@@ -15,3 +16,12 @@ export const currentUser = { UID: `${process.getuid?.()}`, GID: `${process.getgi
 
 /** Only long tests download programs from Debian unstable, which changes, or from releases that leave the mirrors. */
 export const testsOtherVersions = process.env["OTHER_VERSIONS"] === "1";
+
+/** sshd runs every command in the user's shell, which a system account such as `nobody` lacks. */
+export function hasLoginShell(): boolean {
+  try {
+    return !/\/(nologin|false)$/.test(userInfo().shell ?? "");
+  } catch {
+    return false; // The user ID has no account.
+  }
+}

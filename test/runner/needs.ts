@@ -4,7 +4,7 @@ import { dockerCliDirectory } from "../../deploy/setup/docker-cli.ts";
 import { findDebianMirror } from "../../deploy/setup/newer-engine.ts";
 import { requirements } from "../../deploy/setup/requirements.ts";
 import { findMissing, inspectHost } from "../../deploy/setup/setup.ts";
-import { hasMountNamespaces, hasNetworkNamespaces } from "./host.ts";
+import { hasLoginShell, hasMountNamespaces, hasNetworkNamespaces } from "./host.ts";
 import { root } from "./step.ts";
 
 /** The checks for the needs that are not a single package. */
@@ -14,6 +14,7 @@ const checks = {
   "mount namespaces": () => hasMountNamespaces,
   // Only as root, Skein confines restic to a mount namespace, and inspects an HAProxy that runs as another user.
   "all capabilities if root": () => hasMountNamespaces || process.getuid?.() !== 0,
+  "login shell": hasLoginShell,
   "lab packages": async () => (await inspectHost()).missing.length === 0,
   "docker CLI": () => existsSync(`${dockerCliDirectory}/docker`),
   "Debian mirror": () => findDebianMirror().then(Boolean, () => false),
@@ -27,7 +28,7 @@ export const labNeeds: readonly Need[] = [...kernelNeeds, "lab packages", "docke
 
 /** A test file has its own needs, and the needs of every helper that it imports, directly or indirectly. */
 export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
-  "cli/ssh/test/server.ts": ["ssh", "sshd"],
+  "cli/ssh/test/server.ts": ["ssh", "sshd", "login shell"],
   "dashboard/ui/test/browser.ts": ["chromium"],
   "deploy/examples/monitoring/test/prometheus.ts": ["prometheus", "socat"],
   "deploy/release/install-script.test.ts": ["curl"],
