@@ -29,7 +29,7 @@ async function runWithoutBundledNode(system: string, nodeVersion: string, args =
 
 test.each(["v24.1.0", "v30.0.0"])("uses Node.js %s from the PATH on macOS", async (version) => {
   const output = await runWithoutBundledNode("Darwin", version);
-  expect(output).toMatchObject({ code: 0, stdout: "node deploy/package/main.ts cli\n" });
+  expect(output).toMatchObject({ code: 0, stdout: "node -- deploy/package/main.ts cli\n" });
 });
 
 test("rejects a Node.js older than 24 on macOS", async () => {
@@ -58,5 +58,5 @@ test.each(["start --purge", "stop --purge m1"])("`%s` fails before anything is i
 
 test("passes --purge to `stop`", async () => {
   const output = await runWithoutBundledNode("Darwin", "v24.1.0", ["stop", "--purge"]);
-  expect(output).toMatchObject({ code: 0, stdout: "node deploy/stop.ts --purge\n" });
+  expect(output).toMatchObject({ code: 0, stdout: "node -- deploy/stop.ts --purge\n" });
 });

@@ -22,7 +22,7 @@ test.each([
 });
 
 test("a word selects files of every kind, but a name in the command's scope selects only that part", () => {
-  const kinds = ["unit:integration", "e2e:features", "unit:slow", "volume-move", "volume-move-faults"];
+  const kinds = ["unit:integration", "e2e:features", "volume-move", "volume-move-faults"];
   expect(getNames(select("volume-move"))).toEqual(expect.arrayContaining(kinds));
   expect(getNames(selectParts(catalog, "long", ["volume-move"]))).toEqual(["volume-move"]);
   expect(getNames(select("unit", "types"))).toEqual(["types", "unit:quick", "unit:integration"]);

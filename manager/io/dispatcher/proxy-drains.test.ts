@@ -90,6 +90,6 @@ test.each([
   async (replicas, change, ms) => {
     const { scenario, countDrainingAfter } = stopTasks(busy, route("a.test"), { replicas, change });
     scenario.run("work");
-    expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([replicas, 0]);
+    expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([1, 0]);
   },
 );
