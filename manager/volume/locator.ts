@@ -36,8 +36,8 @@ import {
   formatOtherCopyHint,
   formatSplitVolumesHint,
 } from "./hints.ts";
-import { listVolumeGroupNodes } from "./volume-groups.ts";
 import { formatLostDataHint } from "./recovery.ts";
+import { listVolumeGroupNodes } from "./volume-groups.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
