@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { cacheDirectory } from "../images/cache.ts";
 import { attempt, run } from "../tools/command.ts";
 
@@ -26,6 +27,13 @@ export function findOrInstallActionlint(): Promise<string> {
 
 export function findOrInstallShellcheck(): Promise<string> {
   return findOrInstall("shellcheck", "shellcheck");
+}
+
+/** Returns the paths of the MongoDB server and its tools. */
+export async function findOrInstallMongodb(): Promise<readonly string[]> {
+  const tools = dirname(await findOrInstall("mongodump", "mongo-tools"));
+  const server = await findOrInstall("mongod", "mongodb");
+  return [...["mongodump", "mongorestore", "mongoexport"].map((name) => `${tools}/${name}`), server];
 }
 
 async function findOrInstall(name: string, spec: string): Promise<string> {

@@ -53,6 +53,15 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/cluster/ssh/sudo.long.ts": ["root", "mount namespaces", "sudo"],
   "test/cluster/ssh/transport.test.ts": ["docker CLI"],
   "test/differential/differential.long.ts": labNeeds,
+  "test/e2e/databases/drills/database-drills.long.ts": [
+    "Debian mirror",
+    "postgresql",
+    "sqlite",
+    "xfs",
+    "curl",
+    "restic",
+    "rsync",
+  ],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
 };

@@ -1,0 +1,125 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterAll, beforeAll, test } from "vitest";
+import { ensureImage, type ImageFile } from "../../../../deploy/lab/engine-images.ts";
+import type { ServiceFailover } from "../../../../model/api/volume-responses.ts";
+import { createFastRepository } from "../../../../worker/features/backups/test/fast-repository.ts";
+import { docker, eventually, lab, skein } from "../../harness/cluster.ts";
+import { VolumeDisk } from "../volume-disk.ts";
+import { clientImage, databases } from "./databases.ts";
+import { Drill, getJson } from "./drill.ts";
+import { buildDrillImage } from "./images.ts";
+
+/*
+ * Takes five real databases through a backup, a verification, a restore, a move and a failover after a power cut. Each
+ * database has a standby copy and a client that keeps writing. The drills run concurrently, because they mostly wait
+ * for Docker's default health check interval. All databases move to w2, which then loses power once.
+ */
+
+const directory = mkdtempSync(`${tmpdir()}/skein-drills-`);
+let disk: VolumeDisk | undefined;
+
+/**
+ * Returns a function that waits for one drill's work, and then for `action`. The action runs once, after the work of
+ * every drill has succeeded or failed.
+ */
+function createBarrier(action: () => Promise<unknown>): <Result>(work: Promise<Result>) => Promise<Result> {
+  const pending: Promise<unknown>[] = [];
+  let done: Promise<unknown> | undefined;
+  return async (work) => {
+    pending.push(work);
+    const result = await work;
+    done ??= Promise.allSettled(pending).then(action);
+    await done;
+    return result;
+  };
+}
+
+const activateTargetAfter = createBarrier(() => docker("m1", "node", "update", "--availability", "active", "w2"));
+const cutPowerAfter = createBarrier(async () => disk?.cutPower());
+
+beforeAll(async () => {
+  const images: ImageFile[] = [];
+  for (const database of databases) images.push(await buildDrillImage(database));
+  const client = await buildDrillImage(clientImage);
+  await lab.down();
+  await lab.up({ managers: 1, workers: 2, agents: true, images });
+  await docker("m1", "node", "update", "--availability", "pause", "w2");
+  disk = new VolumeDisk("w2", "xfs");
+  await Promise.all([disk.install("12G"), ensureImage(lab.host("m1"), client)]);
+  await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
+  mkdirSync(`${directory}/target`);
+  const key = await skein("m1", "backup", "target", "add", "--allow-local", "offsite", `${directory}/target`);
+  writeFileSync(`${directory}/backup.key`, key);
+});
+afterAll(async () => {
+  await disk?.remove();
+  await lab.down();
+  rmSync(directory, { recursive: true });
+});
+
+test.concurrent.for(databases)(
+  "$name keeps its data and its client through every step",
+  async (database, { expect }) => {
+    const drill = new Drill(database, 18_000 + databases.indexOf(database), expect);
+    const { service } = drill;
+
+    async function createRepository(): Promise<void> {
+      const path = `stacks/${database.name}`;
+      const password = await skein("m1", "backup", "password", "--key-file", `${directory}/backup.key`, path);
+      createFastRepository(`${directory}/target/${path}`, password);
+    }
+
+    async function runUntilPowerCut() {
+      await Promise.all([activateTargetAfter(drill.deploy(directory)), createRepository()]);
+      await drill.waitForWrites();
+
+      const backupStart = Date.now();
+      await drill.run(`backup run ${service}`);
+      const backupEnd = Date.now();
+      expect(await drill.run(`backup verify ${service}`)).toContain("was verified");
+      await drill.waitForStandby("the first standby copy", ({ Copy }) => Copy !== undefined);
+
+      // The restore of a dump would repeat the verification, which takes two more health check intervals.
+      await docker(
+        "m1",
+        "service",
+        "update",
+        "-d",
+        "--no-resolve-image",
+        "--label-rm",
+        "skein.backup.verify-command",
+        service,
+      );
+      const restoreStart = Date.now();
+      await drill.run(`backup restore ${service}`);
+      const restoreEnd = Date.now();
+      const isKept = (at: number): boolean => at < backupStart || at > restoreEnd;
+      await drill.waitForWrites();
+      await drill.expectRows("present", ({ at }) => isKept(at));
+      await drill.expectRows("absent", ({ sentAt, at }) => sentAt > backupEnd && at < restoreStart);
+
+      await drill.run(`service move --to w2 ${service}`);
+      await drill.waitForWrites();
+      await drill.expectRows("present", ({ at }) => isKept(at));
+      const writtenAt = Date.now();
+      await drill.waitForStandby(
+        "a copy with writes from w2",
+        ({ Copy }) => Date.parse(Copy?.CapturedAt ?? "") > writtenAt,
+      );
+      return isKept;
+    }
+
+    const isKept = await cutPowerAfter(runUntilPowerCut());
+    await drill.waitForStandby("the loss of w2", ({ IsSourceLost }) => IsSourceLost);
+    const lostAt = Date.now();
+    await drill.run(`service failover --yes ${service}`);
+    await drill.waitForWrites();
+    const capturedAt = Date.parse(
+      (await getJson<ServiceFailover>(`/skein/v1/services/${service}/failover`))?.CapturedAt ?? "",
+    );
+    await drill.expectRows("present", ({ at }) => isKept(at) && at < capturedAt);
+    await drill.expectRows("present", ({ sentAt }) => sentAt > lostAt);
+    expect(await docker("m1", "service", "ps", "--no-trunc", service)).not.toMatch(/Failed|Rejected|unhealthy/);
+  },
+);
