@@ -2,15 +2,21 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
-import { loadManagerFeatures } from "../../features/registry.ts";
+import { features } from "../../features/registry.ts";
 import type { SessionCall } from "../dispatcher/session.ts";
 import { startManager } from "../test/single-manager.ts";
 import { Leader } from "./leader.ts";
 
+/** Returns the original object, which each manager copies when it starts. */
+async function loadFeatureWithControllers() {
+  const modules = await Promise.all(features.flatMap(({ loadManager }) => loadManager?.() ?? []));
+  return modules.find(({ managerFeature }) => managerFeature.createControllers !== undefined)?.managerFeature;
+}
+
 test("starts no controller on the outdated state after --force-new-cluster", async () => {
   const swarm = await startManager();
   onTestFinished(swarm.close);
-  const feature = (await loadManagerFeatures()).find(({ createControllers }) => createControllers !== undefined);
+  const feature = await loadFeatureWithControllers();
   const raftIdAtStart = Promise.withResolvers<number | undefined>();
   const spy = vi
     .spyOn(assertPresent(feature, "a feature"), "createControllers")
@@ -27,7 +33,7 @@ test("plans the work of a node that connected before the controllers started aft
   const swarm = await startManager();
   onTestFinished(swarm.close);
   onTestFinished(() => void vi.restoreAllMocks());
-  const feature = (await loadManagerFeatures()).find(({ createControllers }) => createControllers !== undefined);
+  const feature = await loadFeatureWithControllers();
   const plannedNode = Promise.withResolvers<NodeId>();
   const planNode = (nodeId: NodeId) => {
     plannedNode.resolve(nodeId);
