@@ -136,6 +136,30 @@ test("retries marking a node as down when Raft rejects the entry", async () => {
   expect(quorum.store.state.node(asId("w1"))?.status.state).toBe("down");
 });
 
+test("extends the heartbeat period and the current leases while the leader keeps stalling", async () => {
+  let time = 0;
+  loop.stop();
+  await run;
+  loop = getLoop({ clock: { now: realClock.now, monotonic: () => time } });
+  run = loop.run();
+  await loop.submit(getJoin("w1"), signal);
+  await loop.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "ready", message: "" });
+  loop.recordHeartbeat(asId("w1"), 1_000);
+  const advance = async (steps: number, stepMs: number) => {
+    for (let step = 0; step < steps; step += 1) {
+      time += stepMs;
+      await loop.submit(secret(`at${time}`), signal);
+    }
+    return [loop.heartbeatMs, quorum.store.state.node(asId("w1"))?.status.state];
+  };
+
+  expect(await advance(1, 1_200)).toEqual([1_000, "ready"]);
+  expect(await advance(1, 1_200)).toEqual([3_000, "ready"]);
+  expect(await advance(12, 510)).toEqual([3_000, "ready"]);
+  expect(await advance(12, 510)).toEqual([3_000, "down"]);
+  expect(await advance(330, 510)).toEqual([1_000, "down"]);
+});
+
 test("suggests `docker swarm unlock` when an autolocked manager misses heartbeats", async () => {
   const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
   const version = quorum.store.state.cluster()?.meta.version ?? 0;

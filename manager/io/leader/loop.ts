@@ -23,6 +23,7 @@ import { Notifier } from "./notifier.ts";
 import { IncrementalPlanner } from "./planning.ts";
 import { type Input, type Outcome, type PlanningCycle, runPlanningCycle } from "./planning-cycle.ts";
 import { ReconnectGrace } from "./reconnect-grace.ts";
+import { Slowness } from "./slowness.ts";
 import { splitReports } from "./split-reports.ts";
 
 export interface LoopOptions {
@@ -62,6 +63,7 @@ export class LeaderLoop {
   readonly #options: LoopOptions;
   readonly #planner = new IncrementalPlanner();
   readonly #leases = new Leases();
+  readonly #slowness = new Slowness();
   /**
    * Tracks the nodes that have not yet reconnected after the leader change. Empty until this leader has applied all
    * earlier entries.
@@ -153,14 +155,15 @@ export class LeaderLoop {
   }
 
   /**
-   * The heartbeat period. It comes from the swarm spec, but is increased in large clusters to limit the load on the
+   * The heartbeat period. It comes from the swarm spec, but is increased in large clusters and on a CPU-starved
    * leader.
    */
   get heartbeatMs(): number {
     const { state } = this.#options.store;
     const nanos = state.cluster()?.spec.Dispatcher.HeartbeatPeriod ?? 0;
     const configuredMs = nanos > 0 ? nanos / 1_000_000 : times.heartbeatMs;
-    return Math.max(configuredMs, state.count("node") * times.heartbeatMsPerNode);
+    const starvedMs = Math.min(configuredMs, times.heartbeatMs) * this.#slowness.factor;
+    return Math.max(configuredMs, starvedMs, state.count("node") * times.heartbeatMsPerNode);
   }
 
   /** The period over which nodes spread their reconnects when all sessions are lost at once. */
@@ -217,9 +220,14 @@ export class LeaderLoop {
   #detectStall(): void {
     const now = this.#options.clock.monotonic();
     const lateMs = now - this.#stallCheckAt - stallCheckMs;
-    if (lateMs > this.heartbeatMs / 2) {
-      this.#leases.postpone(lateMs);
-      this.#reconnectGrace.postpone(lateMs);
+    const previousPeriodMs = this.heartbeatMs;
+    this.#slowness.record(lateMs, now);
+    // A longer period also applies to the current leases, because their nodes may already be reconnecting.
+    const addedGraceMs = Math.max(0, this.heartbeatMs - previousPeriodMs) * times.heartbeatGrace;
+    const extensionMs = (lateMs > previousPeriodMs / 2 ? lateMs : 0) + addedGraceMs;
+    if (extensionMs > 0) {
+      this.#leases.postpone(extensionMs);
+      this.#reconnectGrace.postpone(extensionMs);
     }
     this.#stallCheckAt = now;
     if (this.#options.load() > busyThreshold) this.#reconnectGrace.markBusy(now);
