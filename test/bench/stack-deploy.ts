@@ -122,7 +122,9 @@ async function defineStack(cluster: Cluster, name: string, size: number): Promis
       }),
     waitForTasks: (version) => waitForVersions([...Array<number>(size - 1).fill(0), version]),
     async remove() {
-      await run([cli, "stack", "rm", name], { env });
+      // On Swarm, `stack rm` can fail because a task still uses the network. The lab is removed with its networks.
+      const services = Array.from({ length: size }, (_, index) => `${name}_app${index}`);
+      await run(cluster === skeinCluster ? [cli, "stack", "rm", name] : [cli, "service", "rm", ...services], { env });
       await waitForVersions([]);
     },
   };
