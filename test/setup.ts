@@ -32,10 +32,26 @@ const forAll = [
   requirements.ssh,
   requirements.sshd,
 ];
-const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack } = requirements;
+const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ansible, unbound, keepalived } =
+  requirements;
 const forDatabases = [requirements.postgresql, requirements.sqlite, requirements.xfs, requirements.btrfs];
 const forLong = process.argv.includes("long")
-  ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ...forDatabases]
+  ? [
+      qemu,
+      qemuArm,
+      cpio,
+      kmod,
+      mmdebstrap,
+      rpmbuild,
+      sudo,
+      zsh,
+      fish,
+      conntrack,
+      ansible,
+      unbound,
+      keepalived,
+      ...forDatabases,
+    ]
   : [];
 const missing = await installAvailable(createStepPrinter(process.stdout), [...forAll, ...forLong]);
 await setUpDockerCli().catch((error: unknown) => console.log(`To run all tests, ${getErrorMessage(error)}`));

@@ -36,8 +36,17 @@ export const requirements = {
   haproxy: defineRequirement("haproxy", "the HTTPS ingress", ["haproxy", "haproxy", "haproxy", "haproxy"]),
   pebble: defineRequirement("pebble", "ACME tests", ["pebble", "pebble", "pebble", "pebble"]),
   knot: defineRequirement("knotd", "DNS-01 tests", ["knot", "knot", "knot", "knot"]),
+  unbound: defineRequirement("unbound", "DNS failover tests", ["unbound", "unbound", "unbound", "unbound"]),
+  keepalived: defineRequirement("keepalived", "floating IP tests", [
+    "keepalived",
+    "keepalived",
+    "keepalived",
+    "keepalived",
+  ]),
   curl: defineRequirement("curl", "ingress tests", ["curl", "curl", "curl", "curl"]),
   wrk: defineRequirement("wrk", "the ingress benchmark", ["wrk", "wrk", "wrk", "wrk"]),
+  h2load: defineRequirement("h2load", "the ingress benchmark", ["nghttp2-client", "nghttp2", "nghttp2", "nghttp2"]),
+  luacheck: defineRequirement("luacheck", "linting Lua scripts", ["lua-check", "luacheck", "luacheck", "luacheck"]),
   registry: defineRequirement("docker-registry", "the delivery benchmark", [
     "docker-registry",
     "docker-distribution",
@@ -88,6 +97,7 @@ export const requirements = {
     ]),
     probe: ["/usr/bin/python3", "-c", "import docker"],
   },
+  ansible: defineRequirement("ansible-playbook", "the Ansible test", ["ansible", "ansible", "ansible", "ansible"]),
   cfssl: defineRequirement("cfssl", "external CA tests", [
     "golang-cfssl",
     "golang-github-cloudflare-cfssl",
