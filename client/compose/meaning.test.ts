@@ -102,6 +102,15 @@ describe("route options", () => {
     );
   });
 
+  test.each([
+    ["sso/ping", 1],
+    ["sso/api/health", 1],
+    ["sso/api/authz/forward-auth", 0],
+    ["ping/", 0],
+  ])("forward-auth: %s gets %i warnings about a public endpoint", (target, count) => {
+    expect(load(route(`forward-auth: ${target}`), { USERS: "a:b" }).warnings).toHaveLength(count);
+  });
+
   test("a missing secret is an error while a route uses it", () => {
     expect(() => load(route('auth: "secret:users", allow: off'))).toThrow("USERS is not set");
   });

@@ -1,6 +1,6 @@
 import { routeKeys } from "../../../model/http/route.ts";
 import { findClosestWord } from "../../text/strings.ts";
-import { attempt, childLocation, fail, type SourceLocation } from "../source-location.ts";
+import { attempt, childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { type Parser, parseBooleanWord } from "./parsers.ts";
 
@@ -122,6 +122,9 @@ function flattenRoute(value: unknown, key: string, location: SourceLocation): En
   return fail(location, `must be a mapping such as {host: shop.example.com, port: 3000}${hint}`);
 }
 
+/** The health checks and static pages of oauth2-proxy, Authelia, authentik and similar services. */
+const publicEndpointPattern = /\/(ping|healthz?|healthcheck|readyz?|livez?|metrics|robots\.txt|sign_in)\/?(\?|$)/;
+
 function parseRouteValue(value: unknown, setting: string, location: SourceLocation): string {
   if (!routeKeys.some((known) => known === setting)) {
     const closestKey = findClosestWord(setting, routeKeys);
@@ -132,6 +135,11 @@ function parseRouteValue(value: unknown, setting: string, location: SourceLocati
   }
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
   if (routeValueCompletions.get(setting) === booleanStrings && isScalar(value)) return formatBoolean(value);
+  if (setting === "forward-auth" && isScalar(value) && publicEndpointPattern.test(String(value)))
+    warn(
+      location,
+      `${value} probably responds with status 200 to every client, which leaves the route public: use the path that checks the session, such as /oauth2/auth`,
+    );
   if (isScalar(value)) return String(value);
   if (routeHeaderKeys.includes(setting)) return fail(location, "must be a mapping such as {X-Frame-Options: DENY}");
   if (!routeListKeys.includes(setting)) return fail(location, "must be a single value");
