@@ -16,7 +16,8 @@ const files = globSync(`${repositoryRoot}/.github/workflows/*.yml`);
 
 test("actionlint accepts the workflows, and ShellCheck accepts install.sh", async () => {
   const shellcheck = await findOrInstallShellcheck();
-  await run([await findOrInstallActionlint(), `-shellcheck=${shellcheck}`, ...files]);
+  const example = `${repositoryRoot}/deploy/examples/shop/.github/workflows/deploy.yml`;
+  await run([await findOrInstallActionlint(), `-shellcheck=${shellcheck}`, ...files, example]);
   await run([shellcheck, `${import.meta.dirname}/install.sh`]);
 });
 

@@ -25,6 +25,10 @@ export function findOrInstallActionlint(): Promise<string> {
   return findOrInstall("actionlint", "actionlint");
 }
 
+export function findOrInstallSops(): Promise<string> {
+  return findOrInstall("sops", "go-sops");
+}
+
 export function findOrInstallShellcheck(): Promise<string> {
   return findOrInstall("shellcheck", "shellcheck");
 }

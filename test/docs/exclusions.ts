@@ -53,7 +53,7 @@ export const excludedCommands: readonly Exclusion[] = [
     coveredBy: "test/e2e/install/debian.e2e.ts",
   },
   {
-    matches: /^skein (-H ssh:|context (create|use) )/,
+    matches: /^skein context (create|use) /,
     reason: "needs an SSH server and a login",
     coveredBy: "test/cluster/ssh/transport.test.ts",
   },

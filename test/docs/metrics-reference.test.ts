@@ -30,7 +30,9 @@ test("the metrics reference lists exactly the exported metrics, each with its ty
   const { text } = await endpoint.get("/skein/v1/metrics?usage=1");
   const exported = [...text.matchAll(/^# TYPE (\w+ \w+)$/gm)].map(([, nameAndType]) => nameAndType);
   const page = readFileSync(`${root}/docs/reference/metrics.md`, "utf8");
-  const documented = [...page.matchAll(/^\| `(\w+)` +\| (\w+)/gm)].map(([, name, type]) => `${name} ${type}`);
+  const documented = [...page.matchAll(/^\| (`[\w`, ]+)\| (\w+)/gm)].flatMap(([, names = "", type]) =>
+    (names.match(/\w+/g) ?? []).map((name) => `${name} ${type}`),
+  );
   expect(exported).toContain("skein_task_memory_bytes gauge");
   expect(documented.sort()).toEqual(exported.sort());
 });

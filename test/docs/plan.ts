@@ -1,4 +1,4 @@
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import { type CodeBlock, splitCommands, tutorialPage } from "./code-blocks.ts";
 import { excludedBlocks, excludedCommands } from "./exclusions.ts";
 import { composeFiles, recipes, writeDockerfile } from "./recipes.ts";
@@ -30,6 +30,7 @@ export function planBlock(block: CodeBlock): Plan {
   if (/^----$/m.test(text)) return { kind: "scenario" };
   if (/^ +build:/m.test(text)) return { kind: "lab", script: buildSourceScript(text) };
   if (/^services:$/m.test(text)) return { kind: "in-process", script: buildComposeScript(text) };
+  if (text.startsWith("x-skein:")) return { kind: "in-process", script: buildComposeScript(completeExcerpt(text)) };
   if (splitCommands(text).every((line) => /^(skeind |SKEIND_\w+=)/.test(line))) return { kind: "daemon settings" };
   return planShell(block);
 }
@@ -78,6 +79,12 @@ function requireSafe({ location }: CodeBlock, command: string, isInLab: boolean)
     `${location}: cannot run "${command}". Add a recipe to test/docs/recipes.ts, mark output as \`\`\`text, ` +
       'or put "<!-- not run: REASON -->" above the block.',
   );
+}
+
+/** Puts a service's `x-skein` key into a compose file. Only some settings allow a volume. */
+function completeExcerpt(excerpt: string): string {
+  const volumes = /^ {2}(backup|standby):/m.test(excerpt) ? ["data:/data"] : [];
+  return stringify({ services: { app: { image: "shop", volumes, ...parse(excerpt) } }, volumes: { data: {} } });
 }
 
 type ComposeSection = Readonly<Record<string, { readonly external?: boolean; readonly name?: string } | null>>;

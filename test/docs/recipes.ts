@@ -59,12 +59,7 @@ export const recipes: readonly Recipe[] = [
     matches: /service rollback --to/,
     before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
   },
-  {
-    matches: /service rollback web$/,
-    before: ["skein service update --detach --no-resolve-image --env-add N=1 web"],
-  },
-  // Replace the health check, because in-memory engines do not run health checks.
-  { matches: /--health-cmd 'curl /, replace: [[/--health-cmd '[^']*'/, "--detach --health-cmd true"]] },
+
   { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
   {
     matches: /^skein service update --force migrate/,
@@ -77,7 +72,7 @@ export const recipes: readonly Recipe[] = [
     before: [`${createService} --name db ${idleContainer}`],
   },
   {
-    matches: /^skein stack (ps|services|export|rm|stop|start|restart) shop/,
+    matches: /^skein stack ps shop/,
     before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
   },
   {
@@ -183,20 +178,10 @@ export const recipes: readonly Recipe[] = [
   // Remote access.
   { matches: /^skein access revoke alice/, after: ["test -s alice/key.pem"] },
   { matches: /DOCKER_CERT_PATH=\$PWD\/alice/, before: ["skein access grant alice --role view"] },
-  {
-    matches: /\$SWARM_(CA|TOKEN)/,
-    before: ["SWARM_CA=$(skein swarm ca)", "SWARM_TOKEN=$(skein access grant ci --role deploy --stack shop --token)"],
-  },
+
   {
     matches: /docker context (create|import)/,
     after: ["unset DOCKER_HOST", 'docker --context "$(docker context ls -q | grep -vx default)" node ls'],
-  },
-  {
-    matches: /docker secret create shop_/,
-    before: [
-      "skein access grant deployer --role deploy --stack shop",
-      "export DOCKER_HOST=tcp://$API DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$PWD/deployer",
-    ],
   },
 
   // Examples that need real engines. Tasks with secrets also need a tmpfs, which in-process nodes do not have.
@@ -255,7 +240,7 @@ export const recipes: readonly Recipe[] = [
     replace: [[/CONTAINER/, "standalone"]],
   },
   {
-    matches: /^skein volume (ls|\w+ shop_data)/,
+    matches: /^skein volume \w+ shop_data/,
     needsLab: true,
     before: [
       createVolumeWithData("w1", "shop_data"),

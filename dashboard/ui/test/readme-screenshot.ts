@@ -1,21 +1,14 @@
-import { fileURLToPath } from "node:url";
-import { startBrowser } from "./browser.ts";
+import { cpSync } from "node:fs";
+import { run } from "../../../deploy/tools/command.ts";
 
-/*
- * Regenerates docs/dashboard.png. Usage: node dashboard/ui/test/readme-screenshot.ts LINK. To get LINK, run `skein
- * dashboard --no-open` against the `npm start` lab, which runs the example stack.
- */
+/* Regenerates the screenshots of the dashboard guide. Run `node dashboard/ui/test/readme-screenshot.ts` in the repository's root. */
 
-const browser = await startBrowser();
-try {
-  const page = await browser.newPage({ viewport: { width: 1600, height: 760 } });
-  await page.goto(process.argv[2] ?? "");
-  await page.getByRole("link", { name: "counter", exact: true }).waitFor();
-  await page.waitForTimeout(3_000); // A fixed delay for the node metrics to load is good enough for a screenshot.
-  await page.screenshot({
-    path: fileURLToPath(new URL("../../../docs/dashboard.png", import.meta.url)),
-    fullPage: true,
-  });
-} finally {
-  await browser.close();
-}
+const views = {
+  overview: "shop-overview",
+  "stack-history": "deploy-stack-history",
+  failover: "standby-failover-dialog",
+};
+
+await run([process.execPath, `${import.meta.dirname}/screenshots.ts`, "--only", Object.values(views).join(",")]);
+for (const [name, view] of Object.entries(views))
+  cpSync(`dist/screenshots/${view}-wide-light.png`, `docs/images/${name}.png`);
