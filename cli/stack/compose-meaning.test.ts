@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -93,6 +93,19 @@ test.each([[[]], [["node.hostname == w2"]]])(
     expect(unrelated).not.toBe(backup);
   },
 );
+
+test("puts the likely fix first for code and images, and lists many uploaded files in one warning", async () => {
+  cluster.play("nodes w1");
+  mkdirSync(`${directory}/code`);
+  writeFileSync(`${directory}/code/bundle.js`, "a".repeat(2 ** 21));
+  writeFileSync(`${directory}/logo.png`, "\0");
+  for (const name of "abcdefgh") writeFileSync(`${directory}/${name}`, name);
+  const writable = ["code", "logo.png", ..."abcd"].map((name) => `./${name}:/${name}`);
+  const volumes = [".:/app", ...writable, ...[..."efgh"].map((name) => `./${name}:/${name}:ro`)];
+  const { stderr } = await tryDeploy({ services: { web: { image: "a", volumes } } });
+  expect(stderr.match(/(?<=cannot mount it\. To )\w+/g)).toEqual(["ship", "ship", "upload"]);
+  expect(stderr.match(/(?<=applies to ).*(?=\))/g)).toEqual(["./b, ./c, ./d", "./f, ./g, ./h"]);
+});
 
 test("exports tmpfs options", async () => {
   await deploy({ services: { db: { image: "a", tmpfs: "/run:size=1k,exec" } } });

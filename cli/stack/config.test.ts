@@ -265,7 +265,7 @@ describe("reports the source location when it rejects a file", () => {
       web("deploy: { placement: { constraints: [node.role == a;b] } }"),
       "4:28 services.web.deploy.placement.constraints: value 'a;b'",
     ],
-    ["services: { a.b: { image: a } }", '1:13 services.a.b: invalid name "x_a.b"'],
+    ["services: { a.b: { image: a }, a-b: { image: a } }", '1:13 services.a.b: invalid name "x_a.b"'],
   ])("%j", async (text, message) => {
     const { exitCode, stdout, stderr } = await config({ "compose.yml": text });
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: "" });

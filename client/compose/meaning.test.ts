@@ -57,6 +57,18 @@ test("accepts a network whose key has a dot", () => {
   ]);
 });
 
+test("keeps the DNS name, dependents and source location of a service whose key has a dot", () => {
+  const { compose, disabled } = load(
+    web("depends_on: [a.b]", "  a.b: { image: a }\n  c.d: { image: a, profiles: [e] }"),
+  );
+  expect(compose.services).toMatchObject({
+    web: { depends_on: { "a-b": {} } },
+    "a-b": { networks: { default: { aliases: ["a.b"] } } },
+  });
+  expect(disabled).toEqual(["c-d"]);
+  expect(() => load(web("", "  a.b: { image: a, cap_add: [x] }"))).toThrow("0.yml:3:20 services.a.b.cap_add");
+});
+
 test("reads env_file as Docker Compose does only if a file of the project asks for it", () => {
   const read = (...more: string[]) =>
     load([web("env_file: [a, b]"), ...more], { C: "c" }, { a: 'A="x" # y\nC', b: "B=$A" });
@@ -134,6 +146,13 @@ describe("messages", () => {
       web("user: $U, domainname: a, mac_address: a", "  db: { image: a$U, domainname: a, userns_mode: a }"),
     );
     expect(warnings.map((text) => text.endsWith("(also on line 3)"))).toEqual([true, true, false, false]);
+  });
+
+  test("list many unset variables in one warning", () => {
+    expect(load(web("command: a $A $B $C $D, domainname: a")).warnings).toEqual([
+      expect.stringMatching(/"A" variable is not set.*applies to B, C, D/),
+      expect.stringContaining("domainname"),
+    ]);
   });
 
   test("name the unset variable that makes a value invalid", () => {

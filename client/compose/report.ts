@@ -4,7 +4,25 @@ import type { Diagnostics, SourceLocation } from "./source-location.ts";
 /* Turns the recorded diagnostics into the lines that a user reads. */
 
 export function listWarnings(diagnostics: Diagnostics): readonly string[] {
-  return groupByCause(diagnostics.warnings, diagnostics);
+  return summarizeSeries(groupByCause(diagnostics.warnings, diagnostics));
+}
+
+/** The warnings that a large project gets for dozens of variables or files. Each pattern captures the variable or file. */
+const seriesPatterns: readonly RegExp[] = [
+  /: the "(\w+)" variable is not set\. Defaulting to a blank string\.(?! Use)/,
+  /: (\S+) is uploaded, and is read-only/,
+  /: (\S+) needs no change/,
+];
+const maxSeriesLines = 3;
+
+/** Shortens a long series to its first warning and the other names, so that the series does not bury other warnings. */
+function summarizeSeries(lines: readonly string[]): readonly string[] {
+  return seriesPatterns.reduce((remaining, pattern) => {
+    const [first, ...others] = remaining.filter((line) => pattern.test(line));
+    if (others.length < maxSeriesLines) return remaining;
+    const summary = `${first} (the same applies to ${others.map((line) => pattern.exec(line)?.[1]).join(", ")})`;
+    return remaining.filter((line) => !others.includes(line)).map((line) => (line === first ? summary : line));
+  }, lines);
 }
 
 /** Returns at most one line. */

@@ -49,6 +49,8 @@ export interface Diagnostics {
   readonly strayKeys: Path[];
   /** The names of the services that each service extends directly, in any file. */
   readonly bases: Map<string, Set<string>>;
+  /** The keys that renamed services have in the files. */
+  readonly originalServiceKeys: Map<string, string>;
   readonly budget: ParseBudget;
   /**
    * The source locations of list items and mapping values, keyed by the parsed object. Lookups still work after files
@@ -67,6 +69,7 @@ export function createDiagnostics(): Diagnostics {
     harmless: [],
     strayKeys: [],
     bases: new Map(),
+    originalServiceKeys: new Map(),
     budget: createParseBudget(),
     origins: new WeakMap(),
     files: [],
@@ -122,9 +125,11 @@ export function findLocation(files: readonly SourceFile[], path: Path, part?: un
   assert(first !== undefined, "a stack must have at least one file");
   const recordedLocation = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
   if (recordedLocation !== undefined) return recordedLocation;
-  const getMatchDepth = (source: SourceFile): number => source.locate(path).depth;
+  const originalKey = path[0] === "services" ? first.originalServiceKeys.get(String(path[1])) : undefined;
+  const pathInFile = originalKey === undefined ? path : path.with(1, originalKey);
+  const getMatchDepth = (source: SourceFile): number => source.locate(pathInFile).depth;
   const source = rest.reduce((best, other) => (getMatchDepth(other) > getMatchDepth(best) ? other : best), first);
-  return { path, source };
+  return { path: pathInFile, source };
 }
 
 /** Records an error at the location, without stopping the parser. */

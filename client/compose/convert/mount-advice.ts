@@ -9,6 +9,8 @@ type Fix = "volume" | "read-only" | "node path" | "image" | "parent volume" | "p
 
 const fixesByKind: Readonly<Record<Exclude<SourceKind, "missing">, readonly Fix[]>> = {
   "settings directory": ["read-only", "volume", "node path"],
+  "code directory": ["image", "volume", "node path"],
+  "asset file": ["read-only", "node path"],
   "data directory": ["volume", "node path"],
   "data file": ["parent volume", "read-only", "node path"],
   "large file": ["image", "node path"],
@@ -34,7 +36,7 @@ export function formatFixes(fixes: readonly Fix[], volume: Volume, compose: Comp
     "node path": isSingleNode
       ? `To keep the bind mount, create ${source} on the node`
       : `To use a path that exists on the nodes, write "/absolute/path:${target}${mode}"`,
-    image: "To ship it with the service, copy it into the image",
+    image: "To ship it with the service, copy it into the image, and remove the mount",
     "parent volume": "To store data, mount a named volume on a directory",
     "project file": "To upload files, mount a small file or directory of the project with :ro",
     create: `To upload it, create ${localSource}`,

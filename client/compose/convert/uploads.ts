@@ -41,7 +41,14 @@ export interface Upload {
 }
 
 /** The likely purpose of a source that cannot be uploaded. It selects the advice. */
-export type SourceKind = "settings directory" | "data directory" | "data file" | "large file" | "missing";
+export type SourceKind =
+  | "settings directory"
+  | "code directory"
+  | "data directory"
+  | "asset file"
+  | "data file"
+  | "large file"
+  | "missing";
 
 export class UploadError extends CliError {
   readonly kind: SourceKind;
@@ -68,8 +75,8 @@ export function planUpload(volume: Volume, context: UploadContext): Upload {
   if (!("files" in found)) return planFile(found, { target, isReadOnly }, context);
   if (!isReadOnly) {
     // Never suggest uploading the whole project, which includes its .env file.
-    const isSettings = source !== context.project.directory && holdsSettings(found.files);
-    throw new UploadError(isSettings ? "settings directory" : "data directory", "is a writable directory");
+    const kind = source === context.project.directory ? "code directory" : classifyDirectory(found.files);
+    throw new UploadError(kind, "is a writable directory");
   }
   const hiddenPaths = listMountTargets(context.service).filter((other) => other.startsWith(`${target}/`));
   const files = collectFiles(found.files)
@@ -98,26 +105,34 @@ function planFile(
   if (isReadOnly) return upload;
   // Applications write to such files: a database, or a state file that the user has created with `touch`.
   if (bytes.length === 0) throw new UploadError("data file", "is an empty writable file");
-  if (bytes.includes(0)) throw new UploadError("data file", "is a writable binary file");
+  if (bytes.includes(0))
+    throw new UploadError(assetPattern.test(file.path) ? "asset file" : "data file", "is a writable binary file");
   const warning = `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this`;
   return { ...upload, warnings: [warning, ...upload.warnings] };
 }
 
-/** Whether the directory could be uploaded, and has mostly text files other than placeholders such as .gitkeep. */
-function holdsSettings(files: Iterable<ProjectFile>): boolean {
+const assetPattern = /\.(png|jpe?g|gif|ico|webp|woff2?|ttf|jar|so|gz|zip)$/i;
+const codePattern = /\.(php|[cm]?[jt]sx?|py|rb|html|s?css|vue)$/;
+
+/** A settings directory could be uploaded, and has mostly text files other than placeholders such as .gitkeep. */
+function classifyDirectory(files: Iterable<ProjectFile>): SourceKind {
+  const listed: ProjectFile[] = [];
+  const hasMostly = (matches: (file: ProjectFile) => boolean): boolean => {
+    const visible = listed.filter(({ path, size }) => size > 0 && !/\/(\.|README)[^/]*$/.test(path));
+    return visible.filter(matches).length > visible.length / 2;
+  };
   try {
-    const visible = collectFiles(files).filter(({ path, size }) => size > 0 && !/\/(\.|README)[^/]*$/.test(path));
-    return visible.filter((file) => !file.read().includes(0)).length > visible.length / 2;
+    collectFiles(files, listed);
+    return hasMostly((file) => !file.read().includes(0)) ? "settings directory" : "data directory";
   } catch (error) {
-    if (error instanceof CliError) return false;
-    throw error;
+    if (!(error instanceof CliError)) throw error;
+    return hasMostly(({ path }) => codePattern.test(path)) ? "code directory" : "data directory";
   }
 }
 
-/** Stops at the limits, so that a huge directory is never listed completely. */
-function collectFiles(files: Iterable<ProjectFile>): readonly ProjectFile[] {
+/** Stops at the limits, so that a huge directory is never listed completely. `collected` then has its first files. */
+function collectFiles(files: Iterable<ProjectFile>, collected: ProjectFile[] = []): readonly ProjectFile[] {
   const { directoryFilesMax, directoryBytesMax } = uploadLimits;
-  const collected: ProjectFile[] = [];
   let totalBytes = 0;
   for (const file of files) {
     collected.push(file);

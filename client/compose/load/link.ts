@@ -85,7 +85,7 @@ export function getNetworkKeys(service: Service): readonly string[] {
   return networkKeys.length === 0 ? ["default"] : networkKeys;
 }
 
-function withAlias(service: Service, { networks, name }: Alias): Service {
+export function withAlias(service: Service, { networks, name }: Alias): Service {
   const entries = getNetworkKeys(service).map((network) => {
     const settings = service.networks?.[network] ?? null;
     const { aliases = [] } = settings ?? {};

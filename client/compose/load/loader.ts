@@ -22,9 +22,9 @@ import {
   warn,
 } from "../source-location.ts";
 import { checkContainerNames } from "./container-name.ts";
+import { replaceDotsInNetworkKeys, replaceDotsInServiceKeys } from "./dotted-keys.ts";
 import { interpolate, isUnsetVariableWarning } from "./interpolate.ts";
 import { convertLinksToAliases } from "./link.ts";
-import { replaceDotsInNetworkKeys } from "./network-keys.ts";
 import { discardInactiveFindings, selectEnabledServices, withBases } from "./profile.ts";
 import { readProject } from "./project.ts";
 import { type ParsedFile, readYaml } from "./read-yaml.ts";
@@ -84,13 +84,16 @@ export function loadCompose(input: ComposeInput): LoadResult {
   throwIfUnreadable(diagnostics, input);
   const compose = replaceDotsInNetworkKeys(checkContainerNames({ ...mergedProject, services }, diagnostics));
   const hasInactiveParts = disabled.length > 0 || Object.values(selection.services).some(hasDisabledOptions);
-  return {
+  const project = {
     compose: hasInactiveParts ? omitUnavailableFiles(compose, diagnostics) : compose,
-    directory: input.directory,
     disabled,
+    strayKeyServices: Object.keys(services).filter((key) => hasStrayKey(key, diagnostics)),
+  };
+  return {
+    ...replaceDotsInServiceKeys(project, diagnostics),
+    directory: input.directory,
     warnings: listWarnings(diagnostics),
     notes: listNotes(diagnostics),
-    strayKeyServices: Object.keys(services).filter((key) => hasStrayKey(key, diagnostics)),
     diagnostics,
   };
 }
