@@ -33,10 +33,16 @@ const flagged = {
   standby: { flag: "hasStandby", name: "standby copies" },
   /** An older leader would fail such a switch, and could then delete the copy. */
   standbySelection: { flag: "hasStandbySelection", name: "switching to a selected standby copy" },
+  /** An older leader would never start the sidecars again. Both capabilities arrived in the same version. */
+  sidecarHolds: { flag: "hasStandbySelection", name: "stopping sidecars for a move or a restore" },
   /** An older worker can run a one-off task, but cannot pass the end of the input to its command. */
   oneOffTasks: { flag: "hasOneOffTasks", name: "one-off tasks" },
   /** An older leader would store the follower's address as the address of a relayed node. */
   leaderRelay: { flag: "hasLeaderRelay", name: "relayed sessions" },
+  /** An older leader would leave the records unchanged. */
+  publicDns: { flag: "hasPublicDns", name: "health-driven DNS" },
+  /** An older leader would send no heartbeats. The same version introduced both features. */
+  heartbeatAlerts: { flag: "hasPublicDns", name: "heartbeat URLs" },
 } as const satisfies Record<string, { flag: string; name: string }>;
 
 /** These capabilities have no flag in skeind's description. A part of the running worker reports a field instead. */
