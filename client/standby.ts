@@ -1,5 +1,6 @@
 import { formatAge } from "../base/duration.ts";
 import { parseStorageName } from "../base/standby-storage.ts";
+import type { StandbyCopy } from "../model/api/standby-responses.ts";
 import type { FailoverStarted, StandbyStatus } from "../model/api/volume-responses.ts";
 import type { Api } from "./api/api.ts";
 
@@ -27,8 +28,8 @@ export function describeStandby(status: StandbyStatus): string {
 /** Returns a line for each copy that is kept although the replica has continued with other data. */
 export function describeKeptCopies({ ServiceName, Slot, KeptCopies = [] }: StandbyStatus): readonly string[] {
   return KeptCopies.map(
-    ({ Hostname, Volume, CapturedAt }) =>
-      `${Hostname} keeps a copy from ${CapturedAt}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
+    ({ Hostname, Volume, CapturedAt, EmptiedVolumes }) =>
+      `${Hostname} keeps a copy from ${CapturedAt}${EmptiedVolumes ? `, before volume ${EmptiedVolumes.join(", ")} became empty` : ""}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
   );
 }
 
@@ -78,4 +79,11 @@ export function getFailoverQuery({ Slot, Copy, IsSourceLost }: StandbyStatus): R
 
 export function isOnNode({ NodeID, Hostname }: StandbyStatus["Source"], node: string | undefined): boolean {
   return node === undefined || node === Hostname || NodeID.startsWith(node);
+}
+
+/** Names the standby copies and kept copies that the node stores. */
+export function describeStandbyCopies(copies: readonly StandbyCopy[], node: string): readonly string[] {
+  return copies
+    .filter((copy) => copy.Kind !== "snapshot" && isOnNode(copy, node))
+    .map(({ Kind, Volumes }) => `the ${Kind} copy of volume ${Volumes.map(({ Name }) => Name).join(", ")}`);
 }

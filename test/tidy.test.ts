@@ -103,6 +103,7 @@ const featureExceptions = [
   // Several features share these rules about volume data, and features cannot import each other.
   "manager/volume/slot-data.ts",
   "manager/volume/move-checks.ts",
+  "manager/volume/standby-transitions.ts",
   // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
   "manager/volume/anonymous-volumes.ts",
 
@@ -126,6 +127,7 @@ describe("the state of a volume copy", () => {
 
   test("is written only by the transitions", () => {
     expect(listMatches(/\.(put|replace|drop)\(\s*"volume"/)).toEqual(["manager/volume/transitions.ts"]);
+    expect(listMatches(/\.(put|replace|drop)\(\s*"standby"/)).toEqual(["manager/volume/standby-transitions.ts"]);
   });
 
   test("is read only through its derived state", () => {

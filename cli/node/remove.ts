@@ -1,8 +1,13 @@
+import { getIfSupported } from "../../client/compat/routes.ts";
+import { describeStandbyCopies } from "../../client/standby.ts";
 import { findVolumesWithData } from "../../client/volume.ts";
+import type { StandbyCopy } from "../../model/api/standby-responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
-import { command } from "../command.ts";
+import { type Context, command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
+import { dryRunFlag, fetchEffects, formatEffects, printDryRun } from "../volume/preview.ts";
 
 export const remove = command({
   usage: "node rm [OPTIONS] NODE [NODE...]",
@@ -17,17 +22,42 @@ export const remove = command({
     ],
   ],
   next: "skein node ls",
-  flags: { force: boolFlag("Force remove a node that is not down", "f") },
+  flags: {
+    "dry-run": dryRunFlag,
+    force: boolFlag("Force remove a node that is not down, or that stores data", "f"),
+    yes: yesFlag,
+  },
   arguments: { min: 1 },
-  run: (context, values, names) =>
-    removeEach(context, names, async (name) => {
+  run: async (context, values, names) => {
+    const query = { force: values.force === true ? "1" : undefined };
+    if (values["dry-run"] === true) {
+      const effects: string[] = [];
+      for (const name of names) {
+        effects.push(...(await fetchEffects(context, `/skein/v1/nodes/${encodeURIComponent(name)}/remove`, query)));
+        effects.push(...(await listLosses(context, name)));
+      }
+      return printDryRun(context, effects);
+    }
+    // Without --force, the managers reject the removal of a node whose data is needed.
+    const losses =
+      values.force === true ? (await Promise.all(names.map((name) => listLosses(context, name)))).flat() : [];
+    if (losses.length > 0)
+      await confirmDataLoss(context, { yes: values.yes, summary: formatEffects(losses).join("\n") });
+    return await removeEach(context, names, async (name) => {
       const volumes = await findVolumesWithData(context, name);
-      await context.api.delete(`/nodes/${encodeURIComponent(name)}`, {
-        force: values.force === true ? "1" : undefined,
-      });
+      await context.api.delete(`/nodes/${encodeURIComponent(name)}`, query);
       if (volumes.length > 0) context.terminal.warn(formatDataWarning(name, volumes));
-    }),
+    });
+  },
 });
+
+async function listLosses(context: Context, node: string): Promise<readonly string[]> {
+  const volumes = await findVolumesWithData(context, node);
+  const copies = await getIfSupported<readonly StandbyCopy[]>(context.api, "/skein/v1/standby-copies");
+  return [...volumes.map(({ Name }) => `the data of volume ${Name}`), ...describeStandbyCopies(copies ?? [], node)].map(
+    (data) => `make ${data} on ${node} unavailable`,
+  );
+}
 
 function formatDataWarning(node: string, volumes: readonly VolumeCopy[]): string {
   const lines = volumes

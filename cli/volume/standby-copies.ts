@@ -70,7 +70,7 @@ export async function prepareCopyRemoval(
   if (copy.Kind !== "kept") throw new CliError(describeStorageInUse(id));
   return {
     effects: [
-      `the kept copy of ${formatNames(copy)} on ${copy.Hostname} from ${copy.CapturedAt} will be deleted, although it may be the only copy of that data`,
+      `delete the kept copy of ${formatNames(copy)} on ${copy.Hostname} from ${copy.CapturedAt}, although it may be the only copy of that data`,
     ],
     run: () => api.delete(`${path}/${id}`),
   };

@@ -32,7 +32,7 @@ import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDet
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { findRecoveryHint } from "../volume/recovery.ts";
-import { listSuccessors, traceReplacements } from "../volume/replica-copies.ts";
+import { findReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
@@ -123,7 +123,9 @@ function selectRivals(
     chosen !== undefined &&
     getSuccessorHost(chosen) !== undefined &&
     [...draft.servicesMounting(name)].some(hasSeveralReplicas);
-  const versions = isOldCopy ? listSuccessors(copies, chosen) : listOutdatedPairs(draft, others, chosen);
+  const versions = isOldCopy
+    ? findReplacements(draft, chosen, copies).successors
+    : listOutdatedPairs(draft, others, chosen);
   if (isOldCopy || versions.length > 0) {
     assign(versions.flatMap(listReplicasOn));
     return { rivals: versions };
@@ -158,7 +160,7 @@ function listOutdatedPairs(draft: Draft, others: readonly Volume[], chosen: Volu
   if (chosen === undefined) return [];
   const isReplacedBy = (old: Volume, current: Volume): boolean =>
     isOutdatedCopy(old) &&
-    traceReplacements(draft, old).replaced.some((copy) => getSuccessorHost(copy) === current.hostname);
+    findReplacements(draft, old).replaced.some((copy) => getSuccessorHost(copy) === current.hostname);
   return others.filter((copy) => isReplacedBy(copy, chosen) || isReplacedBy(chosen, copy));
 }
 

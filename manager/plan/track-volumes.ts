@@ -6,6 +6,7 @@ import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isReplica, listActiveSpecs } from "../../model/release/hold.ts";
+import { listReleasedServices } from "../../model/service/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {
@@ -60,7 +61,13 @@ function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void
 }
 
 function updateCopiesForService(draft: Draft, service: Service, now: Instant): void {
-  if (service.removedAt !== undefined) storeInferredCopies(draft, [service], now);
+  if (service.removedAt !== undefined) {
+    storeInferredCopies(draft, [service], now);
+    // The record of a move or a failover is deleted with its service, possibly before it has released the sidecars.
+    for (const { owner } of service.holds ?? [])
+      if (owner === service.move?.id || owner === service.failover?.standbyId)
+        for (const released of listReleasedServices(draft.services(), owner)) draft.put("service", released);
+  }
   const before = draft.before("service", service.id);
   if (before === undefined || (before.spec === service.spec && before.removedAt === service.removedAt)) return;
   const hadVolumes = listActiveSpecs(before).some(({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));

@@ -13,7 +13,7 @@ import {
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { getAvailability } from "./copies.ts";
-import { listReplacements, type ReplicaData, type SpareCopy, traceReplacements } from "./replica-copies.ts";
+import { findReplacements, type ReplicaData, type SpareCopy } from "./replica-copies.ts";
 
 /* The advice for a task that waits for its volume data. Fixes that keep data come first. */
 
@@ -75,7 +75,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   const remaining = copies.filter(mayHoldLocalData);
   const replacement = copies
     .filter(isOutOfUse)
-    .flatMap((copy) => listReplacements(view, copy))
+    .flatMap((copy) => findReplacements(view, copy).current)
     .find((copy) => getAvailability(view, copy) === "available");
   if (replacement === undefined || remaining[0] === undefined) return undefined;
   const { hostname } = replacement;
@@ -108,13 +108,13 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
 /** Explains the wait for copies on one node whose replacement is missing from a recovered cluster state. */
 export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
   const [first] = copies;
-  const { replaced, current } = traceReplacements(view, first);
+  const { replaced, isConfirmed } = findReplacements(view, first);
   const newest = replaced.at(-1) ?? first;
   const successor = getSuccessorHost(newest);
   const subject = `volume ${copies.map((copy) => copy.name).join(", ")} on ${first.hostname}`;
   const cause = successor === undefined ? "was abandoned" : `was replaced by the copy on ${successor}`;
   const fix =
-    successor === undefined || current !== undefined
+    successor === undefined || isConfirmed
       ? `to use the current data, run "${formatUseCommand(copies, successor ?? "NODE")}"`
       : `connect ${successor} to the swarm, or, if its data is permanently lost, run "${formatUseCommand(copies, newest.hostname)}"`;
   return `${subject} is outdated: it ${cause} before the cluster was recovered from an older state; ${fix}`;

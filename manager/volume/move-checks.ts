@@ -36,6 +36,7 @@ import {
 } from "./copies.ts";
 import { formatRemoveCopyHint } from "./hints.ts";
 import { findSharingProblem } from "./sharing-services.ts";
+import { isSidecar, listSidecarTasks } from "./sidecars.ts";
 import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
 
 /*
@@ -73,7 +74,7 @@ export function findSourceProblem(
   view: View,
   service: Service,
   plan: Omit<MovePlan, "to">,
-  mayShare: (task: Task, name: string) => boolean = () => false,
+  mayShare: (task: Task, name: string) => boolean = (task, name) => isSidecar(view, service, task, name),
 ): string | undefined {
   const node = view.node(plan.from);
   if (node === undefined) return "the source node was removed from the swarm";
@@ -234,9 +235,14 @@ function findLostSourceOfCopy(view: View, installed: Volume): string | undefined
 /** Checks whether an active move can continue, and returns the reason if it cannot. */
 export function findMoveProblem(view: View, service: Service, move: ActiveMove): string | undefined {
   if (service.removedAt !== undefined) return "the service was removed";
+  // A sidecar that has started since the replica was stopped would keep reading the old copy.
+  const isHeld = ({ serviceId, slot }: Task): boolean =>
+    view.service(serviceId)?.holds?.some((hold) => hold.slot === slot && hold.owner === move.id) === true;
+  const mayShare = (task: Task, name: string): boolean =>
+    isSidecar(view, service, task, name) && (move.state !== "switching" || isHeld(task));
   return (
     findServiceProblem(service) ??
-    findSourceProblem(view, service, move) ??
+    findSourceProblem(view, service, move, mayShare) ??
     findSharingProblem(view, service, move) ??
     findTargetProblem(view, service, move, move.id)
   );
@@ -260,7 +266,8 @@ export function keepsMinAvailable(view: View, service: Service, slot: number): b
  * Whether the slot has stopped using the volumes on both nodes of the move. A task on another node does not count: if
  * the replica was recovered from a lost node, its task there never reports that it has stopped.
  */
-export function hasSlotStopped(view: View, service: Service, { slot, from, to }: ActiveMove): boolean {
+export function hasSlotStopped(view: View, service: Service, { slot, from, to, volumes }: ActiveMove): boolean {
+  if (listSidecarTasks(view, service, from, volumes).length > 0) return false;
   return getSlotTasks(view, service, slot)
     .filter(({ nodeId }) => nodeId === undefined || nodeId === from || nodeId === to)
     .every((task) => isTerminal(task) || (!isAssigned(task) && !isLive(task)));

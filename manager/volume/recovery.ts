@@ -7,7 +7,7 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { getOldCopy, getReservation, mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import { isComplete, listUnownedStandbys } from "../../model/volume/standby.ts";
+import { listStandbyCopies, listUnownedStandbys } from "../../model/volume/standby.ts";
 import {
   findLatestVolumeNode,
   followsVolumes,
@@ -131,14 +131,7 @@ function listBackupRecoveries(view: View, lost: LostData): readonly Recovery[] {
 
 function listStandbyRecoveries(view: View, lost: LostData): readonly Recovery[] {
   const { names, hostname, serviceName, labels } = lost;
-  const standbys = [...view.standbys()]
-    .filter(isComplete)
-    .filter(
-      (standby) =>
-        standby.isMissing !== true &&
-        view.node(standby.to) !== undefined &&
-        names.some((name) => standby.volumes.includes(name)),
-    );
+  const standbys = listStandbyCopies(view).filter(({ volumes }) => names.some((name) => volumes.includes(name)));
   const own = standbys.filter(({ serviceId }) => view.service(serviceId)?.spec.Name === serviceName);
   if (own.length > 0) {
     const failover = formatFailoverHint(serviceName, formatSlotFlag(view.serviceByName(serviceName), lost.slot));

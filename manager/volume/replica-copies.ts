@@ -43,14 +43,11 @@ export function findReplicaCopies(view: View, { names, hostname }: ReplicaData):
 
 /** Returns the copies that the copy on `hostname` has replaced, directly or over several moves. */
 function listPredecessors(view: View, name: string, hostname: string): readonly Volume[] {
-  const copies = [...view.volumesNamed(name)];
-  // The chain ends at any other copy that is in use, because that copy belongs to another replica.
-  const chain = copies.filter(isRetiredCopy);
-  return chain.filter((copy) => {
-    // A move may have overwritten a copy in the chain, or that copy may have expired.
-    const recorded = listReplacements(view, copy).filter((other) => !isRetiredCopy(other));
-    if (recorded.length > 0) return recorded.every((other) => other.hostname === hostname);
-    return [copy, ...listSuccessors(chain, copy)].some((each) => getSuccessorHost(each) === hostname);
+  return [...view.volumesNamed(name)].filter(isRetiredCopy).filter((copy) => {
+    const { successors, current } = findReplacements(view, copy);
+    const inUse = current.filter((other) => !isRetiredCopy(other));
+    if (inUse.length > 0) return inUse.every((other) => other.hostname === hostname);
+    return [copy, ...successors].some((each) => getSuccessorHost(each) === hostname);
   });
 }
 
@@ -61,53 +58,50 @@ function isPartlyMoved(view: View, copy: Volume, names: readonly string[]): bool
   );
 }
 
-/** Returns the current copies that took this copy's place, even if the data has moved again since then. */
-export function listReplacements(view: View, old: Volume): readonly Volume[] {
-  const { id, name, storeId } = old;
-  const successor = getSuccessorHost(old);
-  if (successor === undefined) return [];
-  const current = [...view.volumesNamed(name)].filter((copy) => copy.id !== id && mayHoldLocalData(copy));
-  const recorded = current.filter(({ replaces }) => storeId !== undefined && replaces?.includes(storeId));
-  return recorded.length > 0 ? recorded : current.filter(({ hostname }) => hostname === successor);
-}
-
-/** Returns the copy that replaced `old`, the copy that replaced that copy, and so on. All belong to the same replica. */
-export function listSuccessors(copies: readonly Volume[], old: Volume): readonly Volume[] {
-  const others = copies.filter((copy) => copy !== old);
-  const [next, rest] = [
-    others.filter(({ hostname }) => hostname === getSuccessorHost(old)),
-    others.filter(({ hostname }) => hostname !== getSuccessorHost(old)),
-  ];
-  return [...new Set(next.flatMap((copy) => [copy, ...listSuccessors(rest, copy)]))];
-}
-
-interface ReplacementChain {
-  /** The copy itself and the later copies that were replaced in turn, oldest first. */
+interface Replacements {
+  /** The copy that replaced the old copy, the copy that replaced that copy, and so on. All belong to one replica. */
+  readonly successors: readonly Volume[];
+  /** The copies that tasks follow in place of the old copy, even if the data has moved again since then. */
+  readonly current: readonly Volume[];
+  /** The old copy, and the successors that are known to have been replaced after it, oldest first. */
   readonly replaced: readonly Volume[];
-  /** Absent if the node with the next copy has not reported that copy since the cluster state was restored. */
-  readonly current?: Volume;
+  /** Whether the successor of the last replaced copy has been reported since the cluster state was restored. */
+  readonly isConfirmed: boolean;
 }
 
-/** Follows an outdated copy to the current copy. The data may have moved several times since the state was backed up. */
-export function traceReplacements(view: View, copy: Volume): ReplacementChain {
-  // A record from the backup does not show whether the copy has been replaced since then.
-  const isReported = (other: Volume): boolean => {
-    const { isFromBackup, isOverdue } = view.volumeReport(other.nodeId) ?? {};
-    return (
-      view.node(other.nodeId) !== undefined && !isDeletedCopy(other) && isFromBackup !== true && isOverdue !== true
-    );
-  };
-  const candidates = [...view.volumesNamed(copy.name)].filter(
-    (other) => other.hostname === getSuccessorHost(copy) && isReported(other),
-  );
-  // An old copy from the backup is still out of use, so only the time shows that it was used and replaced again.
-  const isReplacedLater = (other: Volume): boolean =>
-    isRetiredCopy(other) && (other.decidedAt ?? 0) > (copy.decidedAt ?? 0);
-  const next = candidates.find(isReplacedLater);
-  if (next !== undefined) {
-    const rest = traceReplacements(view, next);
-    return { ...rest, replaced: [copy, ...rest.replaced] };
+/** Follows a retired copy to the copies that took its place. */
+export function findReplacements(
+  view: View,
+  old: Volume,
+  copies: Iterable<Volume> = view.volumesNamed(old.name),
+): Replacements {
+  const others = [...copies].filter(({ id }) => id !== old.id);
+  const listNext = (copy: Volume): readonly Volume[] =>
+    others.filter(({ hostname }) => hostname === getSuccessorHost(copy));
+  const successors = new Set(listNext(old));
+  const replaced = [old];
+  for (const copy of successors) {
+    const lastReplaced = replaced.at(-1) ?? old;
+    for (const next of listNext(copy)) successors.add(next);
+    // An old copy from a state backup is still out of use, so only the time shows that it was used and replaced again.
+    const isReplacedLater = isRetiredCopy(copy) && (copy.decidedAt ?? 0) > (lastReplaced.decidedAt ?? 0);
+    if (isReplacedLater && isReported(view, copy) && listNext(lastReplaced).includes(copy)) replaced.push(copy);
   }
-  const current = candidates.find((other) => !isOutdatedCopy(other));
-  return { replaced: [copy], ...(current && { current }) };
+  // A copy in the chain may have been overwritten or removed, so a current copy also records the stores that it replaces.
+  const storeId = getSuccessorHost(old) === undefined ? undefined : old.storeId;
+  const recorded = others.filter(
+    (copy) => mayHoldLocalData(copy) && storeId !== undefined && copy.replaces?.includes(storeId),
+  );
+  return {
+    successors: [...successors],
+    current: recorded.length > 0 ? recorded : listNext(old).filter(mayHoldLocalData),
+    replaced,
+    isConfirmed: listNext(replaced.at(-1) ?? old).some((copy) => isReported(view, copy) && !isOutdatedCopy(copy)),
+  };
+}
+
+/** A record from a state backup does not show whether the copy has been replaced since then. */
+function isReported(view: View, copy: Volume): boolean {
+  const { isFromBackup, isOverdue } = view.volumeReport(copy.nodeId) ?? {};
+  return view.node(copy.nodeId) !== undefined && !isDeletedCopy(copy) && isFromBackup !== true && isOverdue !== true;
 }

@@ -76,3 +76,17 @@ test("creates a renamed database only after the old service was removed, and sta
   expect(scenario.run(create)).toContain("waiting for the removed service db");
   expect(scenario.run("work")).toContain("new.1a running on m1");
 });
+
+test.each([
+  ["a new media volume", "volume=media:/media", 0],
+  ["a volume that is already shared", app, 0],
+  ["a new database volume", "volume=rows:/var/lib/mysql", 1],
+])("warns at most once about a further writer of %s", (_, options, count) => {
+  const scenario = start(app);
+  for (const name of ["web", "worker"]) {
+    scenario.run(`create ${name} ${options}`);
+    expect(getWriterWarnings(scenario.world.state, serviceSpec("new", options.split(" ")), undefined)).toHaveLength(
+      count,
+    );
+  }
+});

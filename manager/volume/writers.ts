@@ -126,19 +126,27 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
     .concat(describeAddedReplicas(view, spec, before));
 }
 
+/**
+ * Returns at most one warning per volume. Services often share uploads, so a volume that does not look like a database's
+ * is reported only if it already has data, and exactly one service has been writing to it.
+ */
 function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] {
-  const others = listWrittenMounts(spec).flatMap(({ Source = "" }) => [...view.servicesMounting(Source)]);
-  return [...new Set(others)]
-    .filter((other) => other.removedAt === undefined && other.spec.Name !== spec.Name)
-    .flatMap((other) => {
-      // The caller may not have access to other stacks.
-      const isVisible = other.spec.Labels[stackLabel] === spec.Labels[stackLabel];
-      const name = isVisible ? `service ${other.spec.Name}` : "a service of another stack";
-      return listSharedMounts(view, spec, getServingService(other).spec).map(
-        ({ Source }) =>
-          `service ${spec.Name} and ${name} can both write to volume ${Source}: if it holds a database, remove one service or make its mount read-only`,
-      );
-    });
+  return listWrittenMounts(spec).flatMap((mount) => {
+    const { Source = "" } = mount;
+    const others = [...view.servicesMounting(Source)]
+      .filter((other) => other.removedAt === undefined && other.spec.Name !== spec.Name)
+      .map((other) => getServingService(other).spec)
+      .filter((other) => listSharedMounts(view, spec, other).includes(mount));
+    const isDatabase = (each: ServiceSpec): boolean =>
+      listWrittenMounts(each).some((own) => own.Source === Source && isDatabaseDirectory(each, own));
+    const endsExclusiveUse = others.length === 1 && [...view.volumesNamed(Source)].some(mayHoldLocalData);
+    const other = endsExclusiveUse || isDatabase(spec) ? others[0] : others.find(isDatabase);
+    if (other === undefined) return [];
+    // The caller may not have access to other stacks.
+    const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];
+    const name = isVisible ? `service ${other.Name}` : "a service of another stack";
+    return `service ${spec.Name} and ${name} can both write to volume ${Source}: if it holds a database, remove one service or make its mount read-only`;
+  });
 }
 
 function describeStartFirst(spec: ServiceSpec): readonly string[] {
@@ -160,6 +168,8 @@ function describeAddedReplicas(view: View, spec: ServiceSpec, before: ServiceSpe
     const { length } = [...view.volumesNamed(name)].filter(mayHoldLocalData);
     if (length === 0 || length >= replicas) return [];
     const effect = `an added replica of service ${spec.Name} starts with an empty volume ${name} on another node, or shares the files with a replica on the same node`;
-    return [`${effect}: volumes are not replicated, so run a database with one replica`];
+    return [
+      `${effect}: volumes are not replicated, so run a database with one replica; to share files, constrain the replicas to one node, or use an NFS volume`,
+    ];
   });
 }

@@ -127,7 +127,13 @@ export interface StandbyStatus {
   /** Describes the old copy with the writes that the last failover lost, once its node has returned. */
   readonly LostWrites?: string;
   /** The copies of lost or unknown data, which a failover uses only if a user selects them. `Volume` is a Docker volume. */
-  readonly KeptCopies?: readonly { readonly Hostname: string; readonly Volume: string; readonly CapturedAt: string }[];
+  readonly KeptCopies?: readonly {
+    readonly Hostname: string;
+    readonly Volume: string;
+    readonly CapturedAt: string;
+    /** The volumes that have files in this copy, and became empty afterwards. */
+    readonly EmptiedVolumes?: readonly string[];
+  }[];
 }
 
 /** The response of `POST /skein/v1/services/{id}/failover`. `Kind` is the last part of the path that has the status. */

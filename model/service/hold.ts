@@ -31,3 +31,10 @@ export function filterSlotHolds(service: Service, keep: (hold: SlotHold) => bool
   if (remainingHolds.length === holds.length) return service;
   return remainingHolds.length === 0 ? rest : { ...rest, holds: remainingHolds };
 }
+
+/** Returns the services in which the owner holds a slot, without those holds. */
+export function listReleasedServices(services: Iterable<Service>, owner: string): readonly Service[] {
+  return [...services]
+    .filter(({ holds }) => holds?.some((hold) => hold.owner === owner))
+    .map((service) => filterSlotHolds(service, (hold) => hold.owner !== owner));
+}

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Volume } from "../cluster/volume.ts";
+import type { Standby } from "./standby.ts";
 
 /*
  * Derives the state of a volume copy from its stored fields. Only this module and manager/volume/transitions.ts use
@@ -77,6 +78,16 @@ function getOldCopyReason({ copiedAt, keptFor, expiresAt, replacedBy }: Volume):
   if (keptFor !== undefined) return "failed-start";
   if (expiresAt !== undefined) return "moved";
   return replacedBy === undefined ? "leftover" : "replaced";
+}
+
+/** The state of a standby copy. Like `CopyState`, it is independent of the availability of the copy's node. */
+export type StandbyState = "incomplete" | "standby" | "retired" | "installing" | "missing" | "discarded";
+
+export function getStandbyState({ to, capturedAt, retiredAt, isMissing, isInstalling }: Standby): StandbyState {
+  if (isInstalling === true) return "installing";
+  if (to === undefined || capturedAt === undefined) return retiredAt === undefined ? "incomplete" : "discarded";
+  if (isMissing === true) return "missing";
+  return retiredAt === undefined ? "standby" : "retired";
 }
 
 /** The effect of each state on placement. A deleted copy keeps the effect of its previous state, so its tasks wait. */

@@ -37,10 +37,15 @@ export type StandbyStep =
   | { readonly kind: "send"; readonly to: NodeId; readonly captureId: string; readonly baseId: string }
   /** Target: advances the time of the current generation if it has this capture. Responds with whether it has. */
   | { readonly kind: "confirm"; readonly captureId: string; readonly capturedAt: Instant }
-  /** Target: accepts data for this capture. Responds with the `baseId`. */
-  | { readonly kind: "open"; readonly captureId: string; readonly source: StageReport }
-  /** Target: makes the received generation the current generation. */
-  | { readonly kind: "publish"; readonly captureId: string; readonly capturedAt: Instant }
+  /** Target: accepts data for this capture. Responds with the `baseId`. A first copy starts from the standby `seedId`. */
+  | { readonly kind: "open"; readonly captureId: string; readonly source: StageReport; readonly seedId?: string }
+  /** Target: makes the received generation the current generation, unless a volume in `protectedNames` is empty. */
+  | {
+      readonly kind: "publish";
+      readonly captureId: string;
+      readonly capturedAt: Instant;
+      readonly protectedNames?: readonly string[];
+    }
   | { readonly kind: "pull"; readonly task: TaskItem }
   /** Target: turns the current generation into the service's volumes. Responds with an `InstallReport`. */
   | ({ readonly kind: "install"; readonly isInPlace?: boolean } & ExistingVolumes)

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import { omit } from "../../base/collections.ts";
 import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Service } from "../service/service.ts";
+import { getStandbyState } from "./copy-state.ts";
 
 /**
  * A copy of one replica's volumes on another node. `from`, `to` and `volumes` always refer to the same hosts and
@@ -28,6 +28,10 @@ export interface Standby {
   readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
+  /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
+  readonly emptiedVolumes?: readonly string[];
+  /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */
+  readonly emptyAt?: Readonly<Record<string, Instant>>;
   /** The start of the last refresh, whether or not it succeeded. */
   readonly attemptedAt?: Instant;
   /** How long the last refresh paused the task. */
@@ -56,6 +60,9 @@ export interface Standby {
  * or node has an empty ID, so that no version of Skein uses such a copy unless a user selects it.
  */
 export const unknownOrigin = { serviceId: asId<"service">(""), slot: 0, from: asId<"node">("") } as const;
+
+/** How long a copy that no replica uses is kept if it may be the only copy of its data. */
+export const lastCopyRetentionMs = 7 * 24 * 3_600_000;
 
 export type CompleteStandby = Standby & Required<Pick<Standby, "to" | "capturedAt">>;
 
@@ -99,20 +106,13 @@ export function listUnownedStandbys(
 export function listStandbyCopies(view: View): readonly CompleteStandby[] {
   return [...view.standbys()]
     .filter(isComplete)
-    .filter(({ isMissing, to }) => isMissing !== true && view.node(to) !== undefined)
+    .filter((standby) => getStandbyState(standby) !== "missing" && view.node(standby.to) !== undefined)
     .sort((left, right) => right.capturedAt - left.capturedAt);
 }
 
 export function findService(view: View, { serviceId }: Standby): Service | undefined {
   const service = view.service(serviceId);
   return service?.removedAt === undefined ? service : undefined;
-}
-
-/** Returns the replica's standbys after a restore: their copies have the replaced data, and their refresh is due. */
-export function outdateStandbys(view: View, serviceId: ServiceId, slot: number, now: Instant): readonly Standby[] {
-  return [...view.standbys()]
-    .filter((standby) => standby.serviceId === serviceId && standby.slot === slot)
-    .map((standby) => ({ ...omit(standby, ["attemptedAt", "pauseDebtMs"]), restoredAt: now }));
 }
 
 export function isComplete(standby: Standby): standby is CompleteStandby {

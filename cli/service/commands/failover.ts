@@ -118,7 +118,7 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
     const isUsable = usable.includes(status);
     (isUsable ? terminal.print : terminal.warn)(`${escapeLine(describe(status))}\n`);
     if (copyId === undefined)
-      for (const text of describeKeptCopies(status)) terminal.warn(`Warning: ${escapeLine(text)}\n`);
+      for (const text of describeKeptCopies(status)) terminal.warn(`Note: ${escapeLine(text)}\n`);
     if (isUsable && status.Error !== undefined)
       terminal.warn(
         `Warning: ${escapeLine(`the standby copy of ${status.ServiceName} has a problem: ${status.Error}`)}\n`,

@@ -1,16 +1,22 @@
 import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../../model/parse/node-spec.ts";
+import type { ManagerBackend } from "../../api/backend.ts";
+import type { Call } from "../../api/call.ts";
 import { getIdParameter, respondOk } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
 import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts";
 import { findNode } from "../../api/rows.ts";
+import type { Draft } from "../../store/draft.ts";
 import { describeNodeChanges } from "../audit/describe.ts";
 import { joinNode, removeNode, setManager, setRole, updateNode } from "../cluster/node.ts";
 import { resumeFromOlderState } from "../cluster/restore.ts";
+import type { Context } from "../context.ts";
 import { rejectRemovalWithData } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -44,22 +50,13 @@ export const nodeCommands = {
         method: "DELETE",
         path: "/nodes/:id",
         role: "admin",
-        parse: (call, rows) => {
-          const [key, force] = [getIdParameter(call), parseLenientBoolean(call.query, "force")];
-          const node = findNode(rows.view(), key);
-          rejectRejoinedNode(rows.view(), node, { key, force });
-          return { id: node.id, force };
-        },
+        parse: parseNodeRemoval,
         respond: respondOk,
       },
     ],
     access: "admin",
     audit: { table: "node", action: "node rm" },
-    apply: (draft, command, context) => {
-      rejectRemovalWithData(draft, command, context);
-      if (!command.force) for (const { checkNodeRemoval } of context.features) checkNodeRemoval?.(draft, command.id);
-      return removeNode(draft, command, context);
-    },
+    apply: checkAndRemoveNode,
   },
   takeOver: {
     access: "admin",
@@ -91,4 +88,24 @@ function rejectRejoinedNode(
   throw new SkeinError("BAD_REQUEST", {
     reason: `node ${key} is ambiguous: ${hint}; to remove the current node, use its id: ${node.id}`,
   });
+}
+
+export function parseNodeRemoval(
+  call: Call,
+  rows: Pick<ManagerBackend, "view">,
+): { readonly id: NodeId; readonly force: boolean } {
+  const [key, force] = [getIdParameter(call), parseLenientBoolean(call.query, "force")];
+  const node = findNode(rows.view(), key);
+  rejectRejoinedNode(rows.view(), node, { key, force });
+  return { id: node.id, force };
+}
+
+export function checkAndRemoveNode(
+  draft: Draft,
+  command: Command & { kind: "removeNode" },
+  context: Context,
+): CommandResult {
+  rejectRemovalWithData(draft, command, context);
+  if (!command.force) for (const { checkNodeRemoval } of context.features) checkNodeRemoval?.(draft, command.id);
+  return removeNode(draft, command, context);
 }

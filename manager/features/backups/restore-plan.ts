@@ -29,7 +29,8 @@ import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
 import { isAwaitingFirstReplicas } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
-import { findReplicaCopies, listReplacements } from "../../volume/replica-copies.ts";
+import { findReplacements, findReplicaCopies } from "../../volume/replica-copies.ts";
+import { isSidecar } from "../../volume/sidecars.ts";
 import { listSlots } from "../../volume/slot-data.ts";
 
 /*
@@ -132,7 +133,7 @@ function listRecoveredCopies(view: View, replica: Replica): readonly Volume[] {
   const volumes = listVolumes(view, replica, lastNodeId);
   const copies = volumes
     .flatMap(({ name }) => view.volume(volumeId(lastNodeId, name)) ?? [])
-    .flatMap((lost) => listReplacements(view, lost))
+    .flatMap((lost) => findReplacements(view, lost).current)
     .filter((copy) => isReachable(view, copy));
   return copies.length < volumes.length ? copies : [];
 }
@@ -403,7 +404,9 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
  */
 function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
-    const users = findTasksUsingVolumes(view, nodeId, [name]).filter(isLive);
+    const users = findTasksUsingVolumes(view, nodeId, [name]).filter(
+      (task) => isLive(task) && !isSidecar(view, replica.service, task, name),
+    );
     if (users.some(({ serviceId, canary }) => serviceId === replica.service.id && canary !== undefined))
       throw precondition(`volume ${name} is also used by a canary task: promote the update or roll it back first`);
     const other = users.find((task) => task.serviceId !== replica.service.id || task.slot !== replica.slot);

@@ -28,7 +28,7 @@ import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import { listSlotReplicas } from "../../operations/replica.ts";
-import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
+import { holdSidecars, holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
@@ -45,6 +45,7 @@ import {
   mayStopSlot,
 } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
+import { listSidecarTasks } from "../../volume/sidecars.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../volume/slot-data.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import { respondWithEffects } from "./api/copy-routes.ts";
@@ -143,10 +144,12 @@ function listMoveEffects(draft: Draft, service: Service, plan: MovePlan): readon
     const verb = renamed.includes(name) || old?.keptFor !== undefined ? "rename" : "overwrite";
     return old === undefined ? [] : [`${verb} the old copy of volume ${name} on ${to}`];
   });
+  const sidecars = new Set(listSidecarTasks(draft, service, plan.from, plan.volumes).map((task) => task.serviceName));
   return [
     `copy volume ${plan.volumes.join(", ")} from ${from} to ${to}, if ${to} has enough disk space and can pull the image`,
     ...replaced,
     `stop ${service.spec.Name}.${plan.slot} to copy the last changes, and switch it to ${to}`,
+    ...[...sidecars].map((name) => `stop ${name}, which reads the volumes, and start it on ${to}`),
     `keep the old copy on ${from} for ${formatAge(getOldCopyRetentionMs(service.spec))}`,
   ];
 }
@@ -243,6 +246,7 @@ function advanceMove(draft: Draft, { id, moveId, step }: CommandOf<"advanceMove"
   if (step.kind === "commit") commitMove(draft, service, move, { ...step, now });
   else if (mayStopSlot(draft, service, move.slot)) {
     holdSlot(draft, id, { owner: moveId, slot: move.slot, reason: "a move" });
+    holdSidecars(draft, service, { nodeId: move.from, names: move.volumes }, moveId);
     setMove(draft, service, { ...move, state: "switching", stoppedAt: now });
   }
   return done;
@@ -280,7 +284,7 @@ function commitMove(
     const newest = listSlotReplicas(draft, service, slot).at(-1);
     if (newest !== undefined) draft.put("task", { ...newest, wasHeld: true });
   }
-  releaseSlots(draft, service.id, move.id);
+  releaseSlots(draft, move.id);
 }
 
 /**
@@ -297,7 +301,7 @@ function failMove(
   const cause =
     move.returnOf === undefined ? error : `${move.returnOf.error}; moving the data back failed: ${error}${retry}`;
   setMove(draft, service, { ...move, state: "failed", endedAt: now, error: cause });
-  releaseSlots(draft, service.id, move.id);
+  releaseSlots(draft, move.id);
 }
 
 function noteBlockedMove(

@@ -1,10 +1,7 @@
-import type { Instant } from "../../../base/clock.ts";
-import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Standby } from "../../../model/volume/standby.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
@@ -12,6 +9,7 @@ import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
+import { applyStandbyEvent, markEmpty, type StandbyResult } from "../../volume/standby-transitions.ts";
 import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {
   type EndFailover,
@@ -22,28 +20,9 @@ import {
   startFailover,
 } from "./failover.ts";
 import { removeStandbyCopy } from "./kept-copies.ts";
-import { listStandbyChanges, maxTargetFailures } from "./placement.ts";
+import { listStandbyChanges } from "./placement.ts";
 import { getNodeName } from "./replica.ts";
-import { applyCopyReport, type CopyReport } from "./reports.ts";
-
-export interface RefreshResult {
-  readonly attemptedAt: Instant;
-  readonly pausedMs: number;
-  readonly pauseDebtMs?: number;
-  /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
-  readonly capturedAt?: Instant;
-  readonly filledVolumes?: readonly string[];
-  readonly error?: string;
-  readonly taskError?: string;
-}
-
-type StandbyEvent =
-  | ({ readonly kind: "refreshed"; readonly targetFailures: number } & RefreshResult)
-  | { readonly kind: "taskChecked"; readonly taskError?: string; readonly isTargetFailure: boolean }
-  | { readonly kind: "reverted"; readonly hasCopy: boolean }
-  /** `capturedAt` is the standby's capture time from before the check. */
-  | { readonly kind: "checked"; readonly hasCopy: boolean; readonly capturedAt: Instant }
-  | { readonly kind: "removed"; readonly nodeId: NodeId };
+import { type CopyReport, classifyCopyReport } from "./reports.ts";
 
 type StandbyCommand =
   | StartFailover
@@ -52,7 +31,7 @@ type StandbyCommand =
   | { readonly kind: "removeStandbyCopy"; readonly id: string }
   /** Creates, retires and drops standbys as the cluster state requires. */
   | { readonly kind: "planStandbys" }
-  | { readonly kind: "noteStandby"; readonly standbyId: string; readonly event: StandbyEvent };
+  | { readonly kind: "noteStandby"; readonly standbyId: string; readonly event: StandbyResult };
 
 declare module "../../../model/cluster/command.ts" {
   interface CommandTypes {
@@ -105,17 +84,26 @@ export const commands: CommandTable<StandbyCommand> = {
 };
 
 function planStandbys(draft: Draft, _: unknown, context: Context): CommandResult {
-  for (const { kind, standby } of listStandbyChanges(draft, context.now)) {
-    if (kind === "create") draft.put("standby", { ...standby, id: context.mint(), meta: newMeta(context.now) });
-    else if (kind === "update") draft.put("standby", standby);
-    else draft.drop("standby", standby.id);
+  const { now } = context;
+  for (const { kind, standby } of listStandbyChanges(draft, now)) {
+    if (kind === "create") createStandby(draft, standby, context);
+    else applyStandbyEvent(draft, standby, { kind }, now);
   }
   return done;
 }
 
+function createStandby(draft: Draft, fields: Omit<Standby, "id" | "meta">, context: Context): void {
+  applyStandbyEvent(
+    draft,
+    { ...fields, id: context.mint(), meta: newMeta(context.now) },
+    { kind: "record" },
+    context.now,
+  );
+}
+
 function reportStandbyCopy(draft: Draft, report: CopyReport, { now }: Context): CommandResult {
-  const standby = applyCopyReport(draft, report, now);
-  if (standby !== undefined) draft.put("standby", standby);
+  const change = classifyCopyReport(draft, report, now);
+  if (change !== undefined) applyStandbyEvent(draft, change.standby, change.event, now);
   return done;
 }
 
@@ -126,28 +114,20 @@ function noteStandby(
 ): CommandResult {
   const standby = draft.standby(standbyId);
   if (standby === undefined) return done;
-  if (event.kind === "removed")
-    draft.put("standby", { ...standby, cleanedNodes: [...(standby.cleanedNodes ?? []), event.nodeId] });
-  else if (event.kind === "reverted") {
+  if (event.kind === "reverted") {
     if (findRunningFailover(draft, standby) === undefined) noteRevert(draft, standby, event.hasCopy, context);
-  } else if (event.kind === "checked") {
-    if (standby.capturedAt === event.capturedAt)
-      draft.put("standby", event.hasCopy ? omit(standby, ["isMissing"]) : { ...standby, isMissing: true });
-  } else if (event.kind === "taskChecked") {
-    const { taskError, isTargetFailure } = event;
-    // A count above the limit would only cause a Raft entry for each check.
-    const targetFailures = isTargetFailure ? Math.min(maxTargetFailures, (standby.targetFailures ?? 0) + 1) : 0;
-    const errors = taskError !== undefined && { error: taskError, taskError };
-    const checked = { ...omit(standby, ["error", "taskError"]), ...errors, targetFailures };
-    if (!isSame(checked, standby)) draft.put("standby", checked);
-  } else if (standby.retiredAt === undefined) {
-    const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
-    const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing"]);
-    const { restoredAt = 0 } = standby;
-    // A restore in the future means that the clock was set back.
-    const hasRestoredData =
-      event.capturedAt !== undefined && (event.attemptedAt >= restoredAt || restoredAt > context.now);
-    draft.put("standby", { ...omit(previous, hasRestoredData ? ["restoredAt"] : []), ...omit(event, ["kind"]) });
+    return done;
+  }
+  applyStandbyEvent(draft, standby, event, context.now);
+  if (event.kind === "emptied" && standby.retiredAt === undefined) {
+    // The successor stays on the same node, where it can start from the kept copy's spare generation.
+    const { serviceId, stack, slot, volumes, from, to } = standby;
+    const replica = { serviceId, ...(stack !== undefined && { stack }), slot, volumes, from, ...(to && { to }) };
+    createStandby(
+      draft,
+      { ...replica, ...markEmpty(standby, event.names, context.now), wantedSince: context.now },
+      context,
+    );
   }
   return done;
 }

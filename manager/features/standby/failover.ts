@@ -1,5 +1,4 @@
 import type { Instant } from "../../../base/clock.ts";
-import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
@@ -10,20 +9,22 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getReservation } from "../../../model/volume/copy-state.ts";
-import { type Failover, outdateStandbys, type Standby } from "../../../model/volume/standby.ts";
+import { getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
+import type { Failover, Standby } from "../../../model/volume/standby.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import { abandonReleaseTasks, recoverReplica } from "../../operations/recovery.ts";
 import { findTasksUsingVolumes, hasReplicaStopped, isNodeLost } from "../../operations/replica.ts";
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
-import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
+import { holdSidecars, holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
 import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
+import { isSidecar, listSidecarTasks } from "../../volume/sidecars.ts";
 import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
+import { applyStandbyEvent, outdateStandbys } from "../../volume/standby-transitions.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import {
   createFailoverError,
@@ -75,6 +76,7 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   const { id, to, capturedAt } = standby;
   abandonReleaseTasks(draft, { service: getServingService(service), slot }, now);
   holdSlot(draft, service.id, { owner: id, slot, reason: "a failover" });
+  if (!isNodeLost(draft, from)) holdSidecars(draft, service, { nodeId: from, names: source.volumes }, id);
   if (from !== to) reserveVolumes(draft, { ...source, id, to }, now);
   else if (locateSlotData(draft, service, slot) === to) {
     // A chosen copy keeps the replica on its node after a failure, even if the node has last reported the copy as absent.
@@ -83,7 +85,7 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   }
   const stack = service.spec.Labels[stackLabel];
   const owner = { serviceId: service.id, slot, ...(stack !== undefined && { stack }) };
-  draft.put("standby", { ...standby, ...owner, isInstalling: true, ...(from === to && { isInPlace: true }) });
+  applyStandbyEvent(draft, { ...standby, ...owner }, { kind: "install", isInPlace: from === to }, now);
   const failover = { standbyId: id, slot, from, to, startedAt: now, capturedAt, ...(replacesData && { replacesData }) };
   setFailover(draft, service.id, { ...failover, state: "installing" });
   return { warnings: [] };
@@ -101,7 +103,7 @@ export function findStartProblem(view: View, service: Service, plan: FailoverPla
     (replacesData && findReplacementProblem(view, service, source, standby.to)) ??
     (isInPlace ? undefined : findStandbyNodeProblem(view, service, source, standby.to));
   if (problem !== undefined) return problem;
-  if (standby.isInstalling === true) return "the previous failover is still being undone: retry later";
+  if (getStandbyState(standby) === "installing") return "the previous failover is still being undone: retry later";
   // The next task takes over the resources of a task on the same node.
   const hasTask = isInPlace && findTasksUsingVolumes(view, standby.to, source.volumes).length > 0;
   return hasTask ? undefined : findPlacementProblem(view, service, standby.to);
@@ -122,15 +124,20 @@ function findReplacementProblem(view: View, service: Service, source: Source, to
   const replicas = copies.flatMap((copy) => listReplicasOnCopy(view, copy));
   if (replicas.some((other) => other.service.id === service.id && other.slot !== slot))
     return `${subject} has the data of another replica: move that replica first`;
-  if (findTasksUsingVolumes(view, from, volumes).some(({ serviceId }) => serviceId !== service.id))
+  const hasOtherUser = (name: string): boolean =>
+    findTasksUsingVolumes(view, from, [name]).some(
+      (task) => task.serviceId !== service.id && !isSidecar(view, service, task, name),
+    );
+  if (volumes.some(hasOtherUser))
     return `${subject} is also used by another service: find it with "skein volume ls", and stop it first`;
   return from === to ? undefined : findSharingProblem(view, service, { ...source, to });
 }
 
-/** Whether a task can still write to the data that a selected copy replaces. */
+/** Whether a task can still use the data that a selected copy replaces. */
 export function isStopping(view: View, standby: Standby, { slot, from, replacesData }: Failover): boolean {
   const service = view.service(standby.serviceId);
   if (replacesData !== true || service === undefined || isNodeLost(view, from)) return false;
+  if (listSidecarTasks(view, service, from, standby.volumes).length > 0) return true;
   return !hasReplicaStopped(view, { service: getServingService(service), slot }, from);
 }
 
@@ -178,12 +185,11 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
   else {
     const service = getServingService(requireRow(draft, "service", serviceId));
     recoverReplica(draft, { service, slot }, { names, to, abandoned: [from], now });
-    if (failover.replacesData)
-      for (const other of outdateStandbys(draft, serviceId, slot, now)) draft.put("standby", other);
-    draft.put("standby", { ...omit(standby, ["capturedAt", "isInstalling", "isInPlace"]), retiredAt: now });
+    if (failover.replacesData) outdateStandbys(draft, serviceId, slot, now);
+    applyStandbyEvent(draft, standby, { kind: "commit" }, now);
     setFailover(draft, serviceId, { ...failover, ...outcome, state: "completed", endedAt: now });
   }
-  if (error === undefined || from !== to) releaseSlots(draft, serviceId, standbyId);
+  if (error === undefined || from !== to) releaseSlots(draft, standbyId);
   return done;
 }
 
@@ -192,9 +198,8 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
  * node could not take the files back, they stay in the service's volumes as an old copy.
  */
 export function noteRevert(draft: Draft, standby: Standby, hasCopy: boolean, { now }: Context): void {
-  if (standby.isInPlace === true) releaseSlots(draft, standby.serviceId, standby.id);
-  const reverted = omit(standby, ["isInstalling", "isInPlace"]);
-  draft.put("standby", hasCopy ? reverted : { ...omit(reverted, ["capturedAt"]), retiredAt: now });
+  if (standby.isInPlace === true) releaseSlots(draft, standby.id);
+  applyStandbyEvent(draft, standby, { kind: "reverted", hasCopy }, now);
   if (hasCopy || standby.to === undefined) return;
   for (const name of standby.volumes) {
     const copy = draft.volume(volumeId(standby.to, name));

@@ -1,5 +1,6 @@
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
+import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type StandbyDataRequest, standbyDataChannel } from "../../../model/volume/standby-protocol.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
@@ -13,7 +14,8 @@ import { listSpecWarnings } from "./spec-warnings.ts";
 const authorizeData: ChannelAuthorizer = (view, { from, to, body }) => {
   const request: Partial<Record<keyof StandbyDataRequest, unknown>> = typeof body === "object" && body ? body : {};
   const standby = typeof request.id === "string" ? view.standby(request.id) : undefined;
-  if (standby === undefined || standby.retiredAt !== undefined || standby.isInstalling === true) return false;
+  if (standby === undefined || standby.retiredAt !== undefined || getStandbyState(standby) === "installing")
+    return false;
   return standby.from === from && standby.to === to && standby.volumes.some((name) => name === request.name);
 };
 

@@ -10,14 +10,21 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { getOldCopy, getReservation } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
-import { findService, isComplete, type Standby, unknownOrigin } from "../../../model/volume/standby.ts";
-import { listSlots } from "../../operations/slots.ts";
+import {
+  findService,
+  isComplete,
+  lastCopyRetentionMs,
+  type Standby,
+  unknownOrigin,
+} from "../../../model/volume/standby.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { listOldCopiesToKeep } from "../../volume/move-checks.ts";
+import { listSlots } from "../../volume/slot-data.ts";
+import { maxTargetFailures } from "../../volume/standby-transitions.ts";
 import {
   findActiveStandby,
   findSource,
@@ -33,33 +40,31 @@ import { findRejoinedSource } from "./reports.ts";
 
 type StandbyChange =
   | { readonly kind: "create"; readonly standby: Omit<Standby, "id" | "meta"> }
-  | { readonly kind: "update"; readonly standby: Standby }
-  | { readonly kind: "drop"; readonly standby: Standby };
+  | { readonly kind: "record" | "retire" | "discard" | "drop"; readonly standby: Standby };
 
 /** A reboot of the standby's node is not worth a full copy to another node. */
 const downGraceMs = 5 * 60_000;
-export const maxTargetFailures = 3;
-/** How long a copy that no replica uses is kept if it may be the only copy of its data. */
-const lastCopyRetentionMs = 7 * 24 * 3_600_000;
 
 /** Returns the next changes. Each standby is changed at most once, so the changes may lead to further changes. */
 export function listStandbyChanges(view: IndexedView, now: Instant): readonly StandbyChange[] {
   const rejoined = [...view.standbys()].flatMap((standby): StandbyChange[] => {
-    const from = standby.isInstalling ? undefined : findRejoinedSource(view, standby);
-    return from === undefined ? [] : [{ kind: "update", standby: { ...standby, from } }];
+    const from = getStandbyState(standby) === "installing" ? undefined : findRejoinedSource(view, standby);
+    return from === undefined ? [] : [{ kind: "record", standby: { ...standby, from } }];
   });
   if (rejoined.length > 0) return rejoined;
   const placements = view
     .find("service", "trait", "standby")
     .flatMap((service) => listSlots(view, service).flatMap((slot) => placeStandby(view, service, slot, now)));
   if (placements.length > 0) return placements;
-  return [...view.standbys()].flatMap((standby) => (standby.isInstalling ? [] : phaseOut(view, standby, now)));
+  return [...view.standbys()].flatMap((standby) =>
+    getStandbyState(standby) === "installing" ? [] : phaseOut(view, standby, now),
+  );
 }
 
 function placeStandby(view: View, service: Service, slot: number, now: Instant): readonly StandbyChange[] {
   const active = findActiveStandby(view, service, slot);
   const source = findSource(view, service, slot);
-  if (source === undefined || active?.isInstalling === true) return [];
+  if (source === undefined || (active && getStandbyState(active) === "installing")) return [];
   if (isMoveInProgress(service.move) && service.move.slot === slot) return [];
   const stack = service.spec.Labels[stackLabel];
   const owner = { serviceId: service.id, slot, ...(stack !== undefined && { stack }) };
@@ -68,7 +73,7 @@ function placeStandby(view: View, service: Service, slot: number, now: Instant):
     // A stack that was removed and deployed again during the outage can still use its copies.
     return [...view.standbys()]
       .filter((standby) => isComplete(standby) && isCurrent(standby) && findService(view, standby) === undefined)
-      .map((standby) => ({ kind: "update", standby: { ...omit(standby, ["stack"]), ...owner, ...retire(now) } }));
+      .map((standby) => ({ kind: "retire", standby: { ...omit(standby, ["stack"]), ...owner } }));
   }
   const current = active !== undefined && isCurrent(active) ? active : undefined;
   if (current?.to !== undefined && !shouldRelocate(view, service, { ...current, to: current.to }, now)) return [];
@@ -76,15 +81,11 @@ function placeStandby(view: View, service: Service, slot: number, now: Instant):
   if (current !== undefined && "error" in choice && (current.to === undefined || view.node(current.to) !== undefined))
     return current.to !== undefined || isSame(current.error, choice.error)
       ? []
-      : [{ kind: "update", standby: { ...current, ...choice } }];
+      : [{ kind: "record", standby: { ...current, ...choice } }];
   return [
-    ...(active === undefined ? [] : [{ kind: "update", standby: { ...active, ...retire(now) } } as const]),
+    ...(active === undefined ? [] : [{ kind: "retire", standby: active } as const]),
     { kind: "create", standby: { ...owner, ...source, ...choice, wantedSince: current?.wantedSince ?? now } },
   ];
-}
-
-function retire(now: Instant): Pick<Standby, "retiredAt"> {
-  return { retiredAt: now };
 }
 
 function shouldRelocate(view: View, service: Service, standby: Standby & { to: NodeId }, now: Instant): boolean {
@@ -144,16 +145,14 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
     service !== undefined &&
     getStandbyPolicy(service.spec) !== undefined &&
     listSlots(view, service).includes(standby.slot);
-  if (retiredAt === undefined) return isWanted ? [] : [{ kind: "update", standby: { ...standby, ...retire(now) } }];
+  if (retiredAt === undefined) return isWanted ? [] : [{ kind: "retire", standby }];
   const isExpired = now - retiredAt >= lastCopyRetentionMs;
   const isOnRemovedNode = to !== undefined && view.node(to) === undefined;
   // A copy of unknown origin never expires, because no other copy is known to have its data. Its node reports it again.
   if (from === unknownOrigin.from && isComplete(standby))
-    return isOnRemovedNode || standby.isMissing === true ? [{ kind: "drop", standby }] : [];
+    return isOnRemovedNode || getStandbyState(standby) === "missing" ? [{ kind: "drop", standby }] : [];
   if (isComplete(standby))
-    return isCopyNeeded(view, standby, { isWanted, isExpired })
-      ? []
-      : [{ kind: "update", standby: omit(standby, ["capturedAt"]) }];
+    return isCopyNeeded(view, standby, { isWanted, isExpired }) ? [] : [{ kind: "discard", standby }];
   // The row identifies the files if the host rejoins.
   if (isOnRemovedNode && !cleanedNodes.includes(to) && !isExpired) return [];
   const isClean = (id: NodeId | undefined): boolean =>
@@ -171,7 +170,7 @@ function isCopyNeeded(
   if (service !== undefined && source !== undefined && hasSameVolumes(standby, source)) {
     if (isSourceLost(view, source) || isMoveInProgress(service.move)) return true;
     const successor = findActiveStandby(view, service, standby.slot);
-    const hasSuccessor = successor?.capturedAt !== undefined && successor.isMissing !== true;
+    const hasSuccessor = successor !== undefined && isComplete(successor) && getStandbyState(successor) !== "missing";
     if (isWanted && !hasSuccessor && standby.to !== source.from) return true;
   }
   return !isExpired && mayBeLastCopy(view, standby);
@@ -186,5 +185,5 @@ export function mayBeLastCopy(view: View, standby: Standby): boolean {
       copy !== undefined && (getOldCopy(copy)?.expiry !== undefined || getAvailability(view, copy) === "available")
     );
   };
-  return !standby.volumes.every(isAccountedFor);
+  return standby.emptiedVolumes !== undefined || !standby.volumes.every(isAccountedFor);
 }

@@ -8,7 +8,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getOldCopy, isSuperseded, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getStandbyState, isSuperseded, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import {
   type CompleteStandby,
   isComplete,
@@ -84,7 +84,7 @@ export function describeMissingCopy(view: View, { id }: Service, source: Source)
   const copies = [...view.standbys()]
     .filter(isComplete)
     .filter((row) => row.serviceId === id && row.slot === source.slot);
-  const deleted = copies.find(({ isMissing }) => isMissing === true);
+  const deleted = copies.find((copy) => getStandbyState(copy) === "missing");
   if (deleted !== undefined)
     return `volume ${getStorageName(deleted.id)} with the standby copy was deleted on ${getNodeName(view, deleted.to)}`;
   return isSourceLost(view, source) && copies.some(({ to }) => view.node(to) === undefined)

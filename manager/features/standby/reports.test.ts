@@ -68,7 +68,8 @@ test("ignores a copy that another host reports", () => {
 test("deletes the copy of a removed service when its host rejoins", () => {
   const { cluster, id, join, report, removeNode } = setUp();
   cluster.setStatus("w2", "down");
-  removeNode("w2");
+  expect(() => removeNode("w2")).toThrow("shows the copy on another node");
+  removeNode("w2", true);
   cluster.run({ kind: "removeService", id: cluster.service.id });
   cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "removed", nodeId: asId("w1") } });
   cluster.plan();

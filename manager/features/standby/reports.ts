@@ -1,11 +1,12 @@
 import type { Instant } from "../../../base/clock.ts";
-import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type Standby, unknownOrigin } from "../../../model/volume/standby.ts";
 import type { StoredCopy } from "../../../model/volume/standby-protocol.ts";
 import { isNodeLost } from "../../operations/replica.ts";
+import type { StandbyEvent } from "../../volume/standby-transitions.ts";
 import { findRunningFailover } from "./failover.ts";
 import { hasSameVolumes } from "./replica.ts";
 
@@ -17,43 +18,30 @@ export interface CopyReport {
   readonly copy: StoredCopy;
 }
 
-/** Returns the standby as it is after the report, or undefined if the report changes nothing. */
-export function applyCopyReport(view: View, report: CopyReport, now: Instant): Standby | undefined {
+/** Returns undefined if the report changes nothing. */
+export function classifyCopyReport(
+  view: View,
+  report: CopyReport,
+  now: Instant,
+): { readonly standby: Standby; readonly event: StandbyEvent } | undefined {
   const { standbyId: id, nodeId: to, copy } = report;
   const standby = view.standby(id);
   const volumes = copy.volumes.map(({ name }) => name).sort();
   if (standby === undefined) {
     // The leader drops a row after the node has deleted the files, so this may be a reply from before the deletion.
     if (view.volumeReport(to)?.standbyIds?.includes(id) !== true) return undefined;
-    const times = { capturedAt: Math.min(copy.capturedAt, now), wantedSince: now, retiredAt: now };
-    return {
-      id,
-      meta: newMeta(now),
-      ...unknownOrigin,
-      to,
-      volumes,
-      ...times,
-      ...(copy.stack && { stack: copy.stack }),
-    };
+    const times = { capturedAt: Math.min(copy.capturedAt, now), wantedSince: now };
+    const found = { id, meta: newMeta(now), ...unknownOrigin, to, volumes, ...times };
+    return { standby: { ...found, ...(copy.stack && { stack: copy.stack }) }, event: { kind: "retire" } };
   }
   if (!hasSameVolumes(standby, { volumes }) || findRunningFailover(view, standby) !== undefined) return undefined;
   // A restored state has an older time than the node. A time in the future means that the clock was set back.
   const capturedAt = Math.max(standby.capturedAt ?? 0, copy.capturedAt > now ? 0 : copy.capturedAt) || now;
-  if (standby.to !== to) {
-    // This also revives a discarded copy, because the other copies may have been lost while the host was absent.
-    const rejoined = { ...omit(standby, ["isMissing", "error", "targetFailures"]), to, capturedAt };
-    if (!hasTargetRejoinedAs(view, standby, to)) return undefined;
-    // The reservations of an interrupted failover are void for the new ID, so only a switch in place can be undone.
-    return standby.isInPlace === true ? rejoined : omit(rejoined, ["isInstalling"]);
-  }
-  if (isDiscarded(standby) || standby.isInstalling === true) return undefined;
-  const isUnchanged = capturedAt === standby.capturedAt && standby.isMissing !== true;
-  return isUnchanged ? undefined : { ...omit(standby, ["isMissing"]), capturedAt };
-}
-
-/** Whether the copy is waiting to be deleted. */
-export function isDiscarded({ retiredAt, capturedAt }: Standby): boolean {
-  return retiredAt !== undefined && capturedAt === undefined;
+  const change = { standby, event: { kind: "report", to, capturedAt } } as const;
+  if (standby.to !== to) return hasTargetRejoinedAs(view, standby, to) ? change : undefined;
+  const state = getStandbyState(standby);
+  if (state === "discarded" || state === "installing") return undefined;
+  return capturedAt === standby.capturedAt && state !== "missing" ? undefined : change;
 }
 
 /**

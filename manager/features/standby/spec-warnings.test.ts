@@ -34,3 +34,10 @@ test("warns about a health check only if it is less frequent than the refreshes"
   ]);
   expect(create("volume=own:/data skein.standby=30s", container)).toEqual([]);
 });
+
+test("names a down node instead of blaming the constraints", () => {
+  const cluster = createCluster();
+  cluster.setStatus("w2", "down");
+  const spec = serviceSpec("app", ["volume=own:/data", "skein.standby=1m", "constraint=node.hostname!=m1"]);
+  expect(cluster.run({ kind: "createService", spec }).warnings).toEqual([expect.stringContaining("(unavailable: w2)")]);
+});

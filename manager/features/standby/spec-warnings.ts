@@ -12,7 +12,7 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { getDemand } from "../../../scheduler/load.ts";
-import { listWritableSources } from "./sharing.ts";
+import { listWritableSources } from "../../volume/sidecars.ts";
 
 /** Returns the obstacles to standby copies that follow from a new spec, so that a deploy can print them. */
 export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | undefined): readonly string[] {
@@ -59,13 +59,11 @@ function describeMissingNode(view: View, spec: ServiceSpec): string | undefined 
   const perNode = getNodeVolumeSources(spec.TaskTemplate).find((source) => /\{\{.*Node\.(ID|Hostname)/s.test(source));
   if (perNode !== undefined)
     return `${subject}, because the name of volume ${perNode} depends on the node: rename the volume`;
-  const active = [...view.nodes()].filter(
-    (node) => node.spec.Availability === "active" && node.status.state !== "down",
-  );
-  if (active.length < 2) return `service ${spec.Name} needs a second active node for its standby copy`;
-  const allowed = active.filter((node) => isAllowed(spec, node));
+  const nodes = [...view.nodes()];
+  if (nodes.length < 2) return `service ${spec.Name} needs a second active node for its standby copy`;
+  const allowed = nodes.filter((node) => isAllowed(spec, node));
   if (allowed.length < 2)
-    return `${subject}, because its constraints match fewer than two active nodes: change the constraints`;
+    return `${subject}, because its constraints match fewer than two nodes: change the constraints`;
   const { memoryBytes, nanoCpus } = getDemand(spec.TaskTemplate, []);
   const large = allowed.filter(
     ({ description }) => !description || (description.memoryBytes >= memoryBytes && description.nanoCpus >= nanoCpus),
@@ -75,8 +73,12 @@ function describeMissingNode(view: View, spec: ServiceSpec): string | undefined 
   const older = large.filter((node) => lacksCapability(node, "standby"));
   if (large.length - older.length < 2)
     return `${subject} until you upgrade Skein on ${older.map(getHostname).join(", ")}`;
+  const unavailable = large.filter((node) => node.spec.Availability !== "active" || node.status.state === "down");
+  const usableCount = large.length - unavailable.length;
+  if (usableCount < 2)
+    return `the standby copy of service ${spec.Name} waits for a second node that is ready and active (unavailable: ${unavailable.slice(0, 5).map(getHostname).join(", ")})`;
   const shared = getNodeVolumeSources(spec.TaskTemplate).find((source) => !source.includes("{{"));
-  if (shared === undefined || (spec.Mode.Replicated?.Replicas ?? 1) < large.length) return undefined;
+  if (shared === undefined || (spec.Mode.Replicated?.Replicas ?? 1) < usableCount) return undefined;
   return `${subject} while its replicas use volume ${shared} on every node: add a node, or use one volume per slot, such as data-{{.Task.Slot}}`;
 }
 

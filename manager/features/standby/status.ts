@@ -4,11 +4,12 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type CompleteStandby, findService, type Standby } from "../../../model/volume/standby.ts";
-import { listSlots } from "../../operations/slots.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
-import type { RefreshResult } from "./commands.ts";
+import { listSlots } from "../../volume/slot-data.ts";
+import type { RefreshResult } from "../../volume/standby-transitions.ts";
 import {
   describeMissingCopy,
   findActiveStandby,
@@ -38,10 +39,13 @@ export function hasFailedToCopy({ error, capturedAt, attemptedAt = 0 }: Standby)
 
 /** Returns the time from the start of the last refresh to the start of the next. */
 export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, standby: Standby): number {
-  const { pauseDebtMs = 0, isMissing, attemptedAt = 0, restoredAt } = standby;
+  const { pauseDebtMs = 0, attemptedAt = 0, restoredAt } = standby;
   const followsRestore = restoredAt !== undefined && Math.abs(attemptedAt - restoredAt) < restoreRetry.withinMs;
   const retryMs = followsRestore ? restoreRetry.delayMs : Math.min(intervalMs, maxRetryMs);
-  const delayMs = !hasFailedToCopy(standby) && isMissing !== true && restoredAt === undefined ? intervalMs : retryMs;
+  const delayMs =
+    !hasFailedToCopy(standby) && getStandbyState(standby) !== "missing" && restoredAt === undefined
+      ? intervalMs
+      : retryMs;
   return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
 }
 
@@ -83,7 +87,8 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     if (active === undefined && copy === undefined && missing === undefined)
       if (listSelectableCopies(view, service, source).length === 0) return [];
     const isReserved =
-      copy?.isInstalling === true || (service.move?.slot === slot && service.move.endedAt === undefined);
+      (copy !== undefined && getStandbyState(copy) === "installing") ||
+      (service.move?.slot === slot && service.move.endedAt === undefined);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
     const defect = missing ?? copy?.taskError;
     // The loss of the source interrupts a refresh, which does not affect the previous copy.

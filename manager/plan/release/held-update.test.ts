@@ -69,7 +69,7 @@ test("does not stop a replica for a volume operation while the service's release
   const hold = { owner: "run", slot: 1, reason: "a restore" };
   const draft = createDraft(script.world.state);
   holdSlot(draft, id, hold);
-  releaseSlots(draft, id, hold.owner);
+  releaseSlots(draft, hold.owner);
   script.run("work");
   expect(() => holdSlot(createDraft(script.world.state), id, hold)).toThrow(
     "the release command of service web is running",

@@ -1,44 +1,81 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { skein } from "../../../cli/test/session.ts";
+import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
-test.runIf(hasMountNamespaces)(
-  "refreshes and moves a replica when one of its volumes has become empty",
-  async () => {
-    const world = new VolumeCluster();
-    onTestFinished(() => world.cluster.close());
+/* The tests run in order, on one service with a read-only sidecar. */
+
+describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty", () => {
+  const world = new VolumeCluster();
+  const getLeader = () => assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
+  const listRows = () => [...getLeader().view().standbys()];
+  const listKept = () => listRows().filter(({ emptiedVolumes, capturedAt }) => emptiedVolumes && capturedAt);
+  const untilAttempted = () =>
+    until("a refresh", async () => listRows().find(({ attemptedAt, retiredAt }) => attemptedAt && !retiredAt));
+  const refresh = async (): Promise<unknown> => {
+    const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0 } as const;
+    await getLeader().submit(
+      { kind: "noteStandby", standbyId: (await untilAttempted()).id, event },
+      AbortSignal.timeout(10_000),
+    );
+    const { error, filledVolumes } = await untilAttempted();
+    return error ?? filledVolumes;
+  };
+  const run = async (line: string): Promise<string> => {
+    const { exitCode, stdout, stderr } = await skein(line.split(" "), { host: `unix://${world.node("m1").socket}` });
+    expect(exitCode, stderr).toBe(0);
+    return stdout;
+  };
+  const file = (volume: string, node = "w1"): string => world.path(node, volume, "file");
+
+  beforeAll(async () => {
     await world.setUp();
-    const container = { Mounts: [{ Type: "volume", Source: "spool", Target: "/spool" }] } as const;
-    await world.createService("db", { "skein.standby": "1h" }, { container });
-    const leader = assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
-    const untilAttempted = () =>
-      until("a refresh", async () => [...leader.view().standbys()].find(({ attemptedAt }) => attemptedAt));
-    const refresh = async (): Promise<unknown> => {
-      const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0 } as const;
-      await leader.submit(
-        { kind: "noteStandby", standbyId: (await untilAttempted()).id, event },
-        AbortSignal.timeout(10_000),
-      );
-      const { error, filledVolumes } = await untilAttempted();
-      return error ?? filledVolumes;
-    };
-    const job = world.path("w1", "spool", "job");
-    const runJob = async (): Promise<void> => {
-      await untilAttempted();
-      writeFileSync(job, "job");
-      expect(await refresh()).toEqual(["db_data", "spool"]);
-      rmSync(job);
-      writeFileSync(world.path("w1", "db_data", "rows"), "done");
-    };
-    await runJob();
-    expect(await refresh()).toEqual(["db_data"]);
-    await runJob();
-    expect(await world.move("db", "w2")).toMatchObject({ State: "completed" });
-    expect(readFileSync(world.path("w2", "db_data", "rows"), "utf8")).toBe("done");
-    expect(readdirSync(world.path("w2", "spool"))).toEqual([]);
-  },
-  120_000,
-);
+    for (const name of ["w1", "w2"]) world.node(name).engine.images.add("busybox:latest");
+    const Mounts = ["run", "spool", "uploads"].map(
+      (name) => ({ Type: "volume", Source: name, Target: `/${name}` }) as const,
+    );
+    await world.createService("db", {}, { container: { Mounts } });
+    for (const { Source } of Mounts) writeFileSync(file(Source), Source);
+    await run("service update -d --no-resolve-image --label-add skein.standby=1h db");
+    await run("service create -d --no-resolve-image --name web --mount src=db_data,dst=/data,ro busybox");
+    await world.untilRunningOn("web", "w1");
+    await untilAttempted();
+  });
+  afterAll(() => world.cluster.close());
+
+  test("publishes no copy when the files disappear during a refresh", async () => {
+    const { capture } = StandbySource.prototype;
+    vi.spyOn(StandbySource.prototype, "capture").mockImplementationOnce(function (this: StandbySource, ...args) {
+      rmSync(file("spool"));
+      return capture.apply(this, args);
+    });
+    rmSync(file("run"));
+    expect(await refresh()).toContain("volume spool became empty");
+  });
+
+  test("keeps refreshing, and keeps only one copy for a spool and none for sockets", async () => {
+    expect(await refresh()).toEqual(["db_data", "uploads"]);
+    writeFileSync(file("spool"), "job");
+    expect(await refresh()).toContain("spool");
+    rmSync(file("spool"));
+    expect(await refresh()).toEqual(["db_data", "uploads"]);
+    expect(listKept()).toMatchObject([{ emptiedVolumes: ["spool"] }]);
+    await run(`volume rm skein-standby-${listKept()[0].id} --node w2`);
+  });
+
+  test("moves with the sidecar, and brings the wiped files back with the printed command", async () => {
+    rmSync(file("uploads"));
+    await run("service failover db");
+    await world.untilRunningOn("web", "w2");
+    expect(readdirSync(world.path("w2", "uploads"))).toEqual([]);
+    await untilAttempted();
+    const [, command] = /uploads became empty.*"skein (.*)"/.exec(await run("service explain db")) ?? [];
+    await run(`${command} --yes`);
+    expect(readFileSync(file("uploads", "w2"), "utf8")).toBe("uploads");
+    await world.untilRunningOn("web", "w2");
+  });
+});

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { Readable } from "node:stream";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
 import { removeVolume } from "../../../worker/features/moves/remove-volume.ts";
 import { until } from "../harness/cluster.ts";
@@ -102,4 +103,14 @@ test("removes an abandoned copy together with its exited containers", async () =
   expect(existsSync(world.path("w1", "db_data"))).toBe(false);
   expect(await getStates()).toEqual(["w2 chosen"]);
   expect((await cli("audit")).stdout).toMatch(/volume rm db_data .*node w1/);
+});
+
+test("previews the removal of a node with data, and prompts only at a terminal", async () => {
+  expect(await cli("node rm --dry-run w2")).toMatchObject(failure("is not down"));
+  expect((await cli("node rm --dry-run --force w2")).stdout).toContain("volume db_data on w2 unavailable");
+  const stdin = vi
+    .spyOn(process, "stdin", "get")
+    .mockReturnValue(Object.assign(Readable.from(["n\n"]), { isTTY: true }));
+  expect(await cli("node rm --force w2").finally(() => stdin.mockRestore())).toMatchObject(failure("Canceled"));
+  expect(await cli("node rm --force w2")).toMatchObject({ exitCode: 0 });
 });

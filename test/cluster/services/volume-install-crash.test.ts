@@ -148,6 +148,6 @@ test("makes a volume mountable again during the cleanup after a crash", async ()
 test("does not recreate a volume directory that is missing for another reason", async () => {
   const { root, engine } = await createNode();
   fs.rmSync(`${root}/data/_data`, { recursive: true });
-  await expect(requireLocalVolume(engine, "data")).rejects.toThrow('"docker volume rm data"');
+  await expect(requireLocalVolume(engine, "data")).rejects.toThrow('"skein volume rm data --node NODE"');
   expect(fs.readdirSync(`${root}/data`)).toEqual([]);
 });

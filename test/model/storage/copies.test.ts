@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { CopyState, OldCopy } from "../../../model/volume/copy-state.ts";
+import type { CopyState, OldCopy, StandbyState } from "../../../model/volume/copy-state.ts";
 import { soakSize } from "../../../raft/test/soak.ts";
 import { findViolation, runSeed } from "../run.ts";
 import { generateCopyOperations } from "./copy-histories.ts";
@@ -12,23 +12,30 @@ const runs = Number(process.env["RUNS"] ?? soakSize({ sample, full: 2_000 }));
 const options = { hasStorage: true, generate: generateCopyOperations };
 
 /** A new state does not compile until it is listed here. */
-const states: Readonly<Record<Exclude<CopyState["kind"], "old"> | OldCopy["why"] | "lost-source" | "unmounted", true>> =
-  {
-    current: true,
-    chosen: true,
-    unconfirmed: true,
-    deleted: true,
-    abandoned: true,
-    outdated: true,
-    reserved: true,
-    moved: true,
-    "failed-start": true,
-    "failed-move": true,
-    replaced: true,
-    leftover: true,
-    "lost-source": true,
-    unmounted: true,
-  };
+const states: Readonly<
+  Record<Exclude<CopyState["kind"], "old"> | OldCopy["why"] | StandbyState | "lost-source" | "unmounted", true>
+> = {
+  current: true,
+  chosen: true,
+  unconfirmed: true,
+  deleted: true,
+  abandoned: true,
+  outdated: true,
+  reserved: true,
+  moved: true,
+  "failed-start": true,
+  "failed-move": true,
+  replaced: true,
+  leftover: true,
+  "lost-source": true,
+  unmounted: true,
+  incomplete: true,
+  standby: true,
+  retired: true,
+  installing: true,
+  missing: true,
+  discarded: true,
+};
 
 test("upholds all invariants, and reaches every state of a copy", async () => {
   if (seed !== undefined) return expect(await runSeed(Number(seed), options)).toBeUndefined();

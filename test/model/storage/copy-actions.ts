@@ -4,6 +4,7 @@ import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { DataInvariant } from "./data-invariant.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
+import type { SimulatedStandbys } from "./simulated-standbys.ts";
 
 const name = "shop_data";
 
@@ -12,11 +13,18 @@ export class CopyActions {
   readonly #world: TestLeader;
   readonly #disks: ReadonlyMap<NodeId, SimulatedNode>;
   readonly #data: DataInvariant;
+  readonly #standbys: SimulatedStandbys;
   /** The mistake that happens between the next move's installation and its commit. */
   #afterInstall = "";
   #picks = 0;
 
-  constructor(world: TestLeader, disks: ReadonlyMap<NodeId, SimulatedNode>, data: DataInvariant) {
+  constructor(
+    world: TestLeader,
+    disks: ReadonlyMap<NodeId, SimulatedNode>,
+    data: DataInvariant,
+    standbys: SimulatedStandbys,
+  ) {
+    this.#standbys = standbys;
     this.#world = world;
     this.#disks = disks;
     this.#data = data;
@@ -41,6 +49,7 @@ export class CopyActions {
     if (action === "after-install") this.#afterInstall = option;
     else if (action === "mount") for (const each of this.#disks.values()) each.unmounted.clear();
     else if (action === "refill") this.#refill();
+    else if (action === "prune") this.#standbys.prune();
     else if (action === "use") this.#use(nodeId);
     else if (action === "rm") {
       if (disk?.containers.size === 0 && this.#submit({ kind: "removeVolume", name, nodeId, force: false }))

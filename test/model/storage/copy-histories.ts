@@ -10,6 +10,16 @@ const move = "admin move shop_db 1 @other";
 const cancel = "admin cancel shop_db";
 const settle = ["work", "wait 61000", "work"];
 
+/** Both replicas of the sidecar share the database's copy. The constraint only places them, so no event interferes. */
+const addSidecar = [
+  "heal",
+  ...settle,
+  "admin create shop_web volume=shop_data:/data:ro replicas=2 constraint=node.hostname==@data",
+  "work",
+  "admin deploy shop_web volume=shop_data:/data:ro replicas=2",
+  ...settle,
+].join("; ");
+
 function whileStopped(...lines: readonly string[]): readonly string[] {
   return ["admin stop shop_db", "work", ...lines, "admin start shop_db"];
 }
@@ -28,6 +38,7 @@ const episodes: readonly (readonly string[])[] = [
   ["kill @data", "admin recover shop_db 1 @other"],
   ["crash @data", "admin failover shop_db 1"],
   ["admin select shop_db 1"],
+  ["admin update shop_db skein.standby=1h", ...settle, "copy prune"],
   [...whileStopped("delete @data", "work", "copy refill"), "work", "copy use @spare"],
   [...whileStopped("copy unmount @data", "work"), ...settle, "copy mount"],
   // The second service shares the volume, and must follow it.
@@ -37,6 +48,12 @@ const episodes: readonly (readonly string[])[] = [
     "work",
     "admin rm shop_tool",
   ),
+  ...[move, "admin restore shop_db 1", "admin select shop_db 1"].map((line) => [
+    addSidecar,
+    line,
+    ...settle,
+    "admin rm shop_web",
+  ]),
 ];
 
 export function generateCopyOperations(random: Random): readonly string[] {
@@ -44,7 +61,7 @@ export function generateCopyOperations(random: Random): readonly string[] {
   const lines = ["join w1", "join w2", "join w3", "work", create, "work", "admin backup shop_db", "work"];
   for (let count = 2 + random.below(3); count > 0; count -= 1) {
     for (const line of random.pick(episodes) ?? []) {
-      lines.push(line);
+      lines.push(...line.split("; "));
       const interference = [
         "leader",
         "away -90000",

@@ -107,6 +107,11 @@ export class SimulatedStandbys {
     return { copy: { capturedAt: current.capturedAt, volumes: current.names.map((name) => ({ name })) } };
   }
 
+  /** Deletes the complete copies, as `docker volume prune --all` does. */
+  prune(): void {
+    for (const files of this.#files.values()) if (files.installed === undefined) delete files.current;
+  }
+
   hasCopy(id: string): boolean {
     return this.#files.get(id)?.current !== undefined;
   }

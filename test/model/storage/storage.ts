@@ -31,7 +31,7 @@ import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
-import { getCopyState } from "../../../model/volume/copy-state.ts";
+import { getCopyState, getStandbyState } from "../../../model/volume/copy-state.ts";
 import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
@@ -83,11 +83,11 @@ export class Storage {
 
   constructor(world: TestLeader, reached?: Set<string>) {
     this.#reached = reached;
-    this.copies = new CopyActions(world, this.#disks, this.#data);
     this.#world = world;
     this.users = new Users(world, this.#target);
     this.#mover = new SimulatedMover(world, this.#disks);
     this.#standbys = new SimulatedStandbys(world, this.#data);
+    this.copies = new CopyActions(world, this.#disks, this.#data, this.#standbys);
     world.now = Date.parse("2026-03-02T12:00:00Z");
     world.mustRun({
       kind: "addBackupTarget",
@@ -225,6 +225,7 @@ export class Storage {
       if (change.table === "task" && change.row?.status.state === "running")
         this.#trackUsedVolumes(change.row.serviceId, change.row);
       if (change.table === "volume" && change.row !== undefined) this.#recordState(change.row);
+      if (change.table === "standby" && change.row !== undefined) this.#reached?.add(getStandbyState(change.row));
       if (change.table === "service") this.#trackUsedVolumes(asId(change.id));
       if (change.table === "node" && (change.row?.status.state ?? "down") === "down")
         for (const { id } of state.tasksOfNode(asId(change.id))) this.#cutOff.add(id);
@@ -286,6 +287,7 @@ export class Storage {
       // A user who deploys again has chosen not to wait for a release command on a node that is down.
       const isAbandoned = other.nodeId !== nodeId && this.#cutOff.has(other.item.id);
       assertInvariant(!isRelease(item) || isAbandoned, `the release commands ${other.item.id} and ${item.id} overlap`);
+      if (item.spec.ContainerSpec.Mounts?.every(({ ReadOnly }) => ReadOnly === true)) continue;
       const shared = disk.containers.get(other.item.id)?.find((name) => names.includes(name));
       assertInvariant(shared === undefined, `${other.item.id} and ${item.id} write to ${shared} at the same time`);
     }

@@ -7,7 +7,7 @@ import {
   moveDataChannel,
   type SourceReport,
 } from "../../../model/volume/move-protocol.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { ChannelOpener } from "../../io/session/channels.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
@@ -100,13 +100,14 @@ export class MoveSource {
 
   /**
    * Returns the volume. Throws if a running container uses the volume, unless the container belongs to the service with
-   * the ID `allowed`.
+   * the ID `allowed`, or is a read-only task, which the leader stops together with that service.
    */
   async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
     const volume = await requireLocalVolume(this.#engine, name, { needsData: true });
-    const isAllowed = (labels: LocalVolume["labels"]): boolean =>
-      allowed !== undefined && labels[label.serviceId] === allowed;
-    if (volume.users.some(({ state, labels }) => state === "running" && !isAllowed(labels)))
+    const isAllowed = ({ labels, isReadOnly }: VolumeUser): boolean =>
+      allowed !== undefined &&
+      (labels[label.serviceId] === allowed || (isReadOnly === true && label.managed in labels));
+    if (volume.users.some((user) => user.state === "running" && !isAllowed(user)))
       throw precondition(
         `another container is using volume ${name}: find it with "skein volume inspect ${name}", and stop it`,
       );

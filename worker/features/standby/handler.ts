@@ -76,8 +76,12 @@ export class StandbyHandler {
         return await source.send(operation, signal);
       case "confirm":
         return await target.confirm(operation, signal);
-      case "open":
+      case "open": {
+        const { names, seedId: standbyId } = operation;
+        if (standbyId !== undefined)
+          await target.prefill(names, (name, directory) => this.seed({ standbyId, name, directory }, signal));
         return await target.open(operation, signal);
+      }
       case "publish":
         return await target.publish(operation, signal);
       case "install":

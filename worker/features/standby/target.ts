@@ -120,7 +120,10 @@ export class StandbyTarget {
     if (request.step === "rsync") missingNames.delete(request.name);
   }
 
-  async publish({ names, captureId, capturedAt }: Operation<"publish">, signal: AbortSignal): Promise<null> {
+  async publish(
+    { names, captureId, capturedAt, protectedNames = [] }: Operation<"publish">,
+    signal: AbortSignal,
+  ): Promise<null> {
     const { generation, labels, missingNames } = this.#requireRefresh(captureId);
     this.#refresh = undefined;
     if (missingNames.size > 0) throw precondition(`volume ${[...missingNames].join(", ")} was not received`);
@@ -129,6 +132,8 @@ export class StandbyTarget {
     const emptyNames: string[] = [];
     for (const name of names) if (await isEmpty(getSubdirectory(storage, generation, name))) emptyNames.push(name);
     await rejectEmptySource(storage, previous, { names, emptyNames });
+    const emptied = emptyNames.find((name) => protectedNames.includes(name));
+    if (emptied !== undefined) throw precondition(`volume ${emptied} became empty during the refresh`);
     const sizes: Record<string, VolumeSize> = {};
     for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
     await flushVolume(storage, signal);
@@ -214,7 +219,17 @@ export class StandbyTarget {
     await engine.removeVolume(keptName);
   }
 
-  /** Gives the spare generation to a move. The current generation stays complete, in case the source fails. */
+  /** Lets `fill` supply the files from which the first refresh starts. Does nothing after the first call. */
+  async prefill(
+    names: readonly string[],
+    fill: (name: string, directory: VolumeDirectory) => Promise<void>,
+  ): Promise<void> {
+    const generation = getSubdirectory(await createStorage(this.#engine, this.#id), getSpare(undefined));
+    if ((await mkdir(generation, { recursive: true })) === undefined) return;
+    for (const name of names) await fill(name, getSubdirectory(generation, name));
+  }
+
+  /** Gives the spare generation to a move or a successor. The current generation stays complete, in case the source fails. */
   async seed({ name, directory }: SeedRequest, signal: AbortSignal): Promise<void> {
     this.#refresh = undefined;
     const { storage, record } = await this.#find();
@@ -291,7 +306,7 @@ async function prepareSpare(storage: VolumeDirectory, record: StandbyRecord, sig
   return true;
 }
 
-/** A spool or socket volume is often empty, so only a replica without any files is suspect. */
+/** A spool or socket volume is often empty, so this rejects only a replica without any files. See `listProtectedVolumes`. */
 async function rejectEmptySource(
   storage: VolumeDirectory,
   record: StandbyRecord | undefined,

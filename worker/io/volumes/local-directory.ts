@@ -48,7 +48,7 @@ export async function requireLocalVolume(
   const stats = await lstat(directory).catch(() => undefined);
   if (stats === undefined)
     throw createVolumeError(
-      `${problem}: restore that directory, or, if its data is not needed, remove the volume's exited containers and run "docker volume rm ${name}" on that node`,
+      `${problem}: restore that directory, or, if its data is not needed, remove the copy with "skein volume forget" and "skein volume rm ${name} --node NODE"`,
     );
   if (!stats.isDirectory()) throw createVolumeError(problem);
   await requireDisk(name, volume, { needsData });

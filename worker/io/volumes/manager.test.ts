@@ -103,8 +103,8 @@ test("never recreates a volume that may hold data", async () => {
   await harness.untilState("t2", "rejected");
   expect(harness.leader.lastOf("t2")?.error).toBe(
     "volume data on node alpha has driver local, no options, but the service requests device=:/data, o=addr=192.0.2.8, " +
-      'type=nfs. The volume may hold data, so it was not recreated: use a different volume name in the service, or run "docker ' +
-      'volume rm data" on that node if the data is no longer needed',
+      "type=nfs. The volume may hold data, so it was not recreated: use a different volume name in the service, or, if the data " +
+      'is no longer needed, stop the service, and run "skein volume forget data --node alpha" and "skein volume rm data --node alpha"',
   );
   expect(await optionsNow()).toEqual({});
 });

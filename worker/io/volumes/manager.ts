@@ -55,7 +55,7 @@ export class VolumeManager {
       const mismatchMessage = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requestedVolume)}`;
       if (!refersToExternalStorage(found))
         throw precondition(
-          `${mismatchMessage}. The volume may hold data, so it was not recreated: ${formatHint(name)}`,
+          `${mismatchMessage}. The volume may hold data, so it was not recreated: ${formatHint(name, hostname)}`,
         );
       const users = found.users.filter((user) => !isFinished(user, assignments));
       if (
@@ -212,8 +212,8 @@ function listRequiredVolumes({ spec }: ContainerPlan, { expectedVolumes = [] }: 
 
 const renameHint = "use a different volume name in the service";
 
-function formatHint(name: string): string {
-  return `${renameHint}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
+function formatHint(name: string, hostname: string): string {
+  return `${renameHint}, or, if the data is no longer needed, stop the service, and run "skein volume forget ${name} --node ${hostname}" and "skein volume rm ${name} --node ${hostname}"`;
 }
 
 /**

@@ -6,11 +6,11 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../../model/service/hold.ts";
-import { outdateStandbys } from "../../../../model/volume/standby.ts";
 import { recoverReplica } from "../../../operations/recovery.ts";
 import type { Replica } from "../../../operations/replica.ts";
 import { holdSlot } from "../../../operations/slot-hold.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { outdateStandbys } from "../../../volume/standby-transitions.ts";
 import type { BackupObstacle } from "../backup-job.ts";
 
 /**
@@ -50,7 +50,7 @@ export function switchReplica(
   { run, names, now }: { run: BackupRun & { nodeId: NodeId }; names: readonly string[]; now: Instant },
 ): void {
   recoverReplica(draft, { service, slot }, { names, to: run.nodeId, abandoned: run.abandoned ?? [], now });
-  for (const standby of outdateStandbys(draft, service.id, slot, now)) draft.put("standby", standby);
+  outdateStandbys(draft, service.id, slot, now);
 }
 
 /**

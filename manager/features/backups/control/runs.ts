@@ -103,7 +103,7 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
 /** If the run stopped a task, allows that task to restart. Returns the run with the downtime recorded. */
 export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRun {
   if (run.heldAt === undefined) return run;
-  if (run.service !== undefined) releaseSlots(draft, run.service.id, run.id);
+  if (run.service !== undefined) releaseSlots(draft, run.id);
   return { ...omit(run, ["heldAt"]), downtimeMs: Math.max(0, now - run.heldAt) };
 }
 

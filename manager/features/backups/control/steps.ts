@@ -26,7 +26,9 @@ import { isLive } from "../../../../model/task/task.ts";
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
 import { abandonReleaseTasks } from "../../../operations/recovery.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
+import { holdSidecars } from "../../../operations/slot-hold.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
+import { listSidecarTasks } from "../../../volume/sidecars.ts";
 import { describeOtherWriter, findDataNode, mayStopForBackup, tooFewTasksError } from "../backup-job.ts";
 import { checkDestination } from "../restore-plan.ts";
 import { explainDamage, planCommitChecks } from "../verification.ts";
@@ -170,10 +172,15 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
   holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica, run) });
+  holdSidecars(draft, replica.service, { nodeId: run.nodeId, names: listReplacedVolumes(run) }, run.id);
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
-/** Starts the run's next job once the replica's task has stopped. */
+function listReplacedVolumes({ job }: StartedRun): readonly string[] {
+  return job?.spec.kind === "restore" ? job.spec.volumes.map(({ name }) => name) : [];
+}
+
+/** Starts the run's next job once the replica's task has stopped. A restore also waits for the sidecars. */
 export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replica): void {
   const previous = run.job?.spec;
   if (previous?.kind === "volumes")
@@ -184,6 +191,7 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
       expects: { target: run.target, exists: true },
     });
   if (previous?.kind !== "restore") return;
+  if (listSidecarTasks(draft, replica.service, run.nodeId, listReplacedVolumes(run)).length > 0) return;
   const abandoned = requireRestorable(draft, run, previous);
   const job: InstallJob = {
     kind: "install",

@@ -1,6 +1,7 @@
 import type { NodeId } from "../../../../base/id.ts";
 import type { CoreCommand } from "../../../../model/cluster/command.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
 import {
   getRetirementTime,
   getSuccessorHost,
@@ -11,6 +12,7 @@ import {
 import { describeTargetNode } from "../../../control/audit/describe.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
+import { checkAndRemoveNode, parseNodeRemoval } from "../../../control/commands/node.ts";
 import type { Context } from "../../../control/context.ts";
 import { forgetVolume, useVolume } from "../../../control/volume.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
@@ -27,7 +29,9 @@ export interface RemoveVolume {
   readonly force: boolean;
 }
 
-export type CopyChange = RemoveVolume | Extract<CoreCommand, { readonly kind: "useVolume" | "forgetVolume" }>;
+export type CopyChange =
+  | RemoveVolume
+  | Extract<CoreCommand, { readonly kind: "useVolume" | "forgetVolume" | "removeNode" }>;
 
 type CopyCommand = RemoveVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
 
@@ -55,6 +59,13 @@ export const copyCommands: CommandTable<CopyCommand> = {
         handle: handlePreview,
         replay: respondWithEffects,
       },
+      {
+        method: "POST",
+        path: "/skein/v1/nodes/:id/remove/preview",
+        role: "admin",
+        parse: (call, rows) => ({ change: { kind: "removeNode", ...parseNodeRemoval(call, rows) } }),
+        respond: respondWithEffects,
+      },
     ],
     access: "admin",
     audit: "none",
@@ -71,6 +82,10 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
     return [`delete the files of ${describeCopy(copy)}${hasOwnWrites || ""}`];
   }
   const trial = createDraft(draft);
+  if (change.kind === "removeNode") {
+    checkAndRemoveNode(trial, change, context);
+    return [`remove node ${getNodeName(draft, change.id)}`];
+  }
   const { id } = change.kind === "useVolume" ? useVolume(trial, change, context) : forgetVolume(trial, change, context);
   const abandoned = listCopies(draft, context.now)
     .filter(

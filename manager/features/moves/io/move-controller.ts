@@ -5,7 +5,13 @@ import type { Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
 import { missingVolumesQuery, volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { getOldCopy, getReservation, isSuperseded, mayHoldLocalData } from "../../../../model/volume/copy-state.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getStandbyState,
+  isSuperseded,
+  mayHoldLocalData,
+} from "../../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
@@ -135,7 +141,8 @@ class MovePlanner {
     const { at: expiresAt = never, fingerprint = "" } = old?.expiry ?? {};
     const { view } = this.#context;
     // A failover reserves volumes like a move.
-    if (moveId !== undefined && view.standby(moveId)?.isInstalling === true) return never;
+    const standby = moveId === undefined ? undefined : view.standby(moveId);
+    if (standby !== undefined && getStandbyState(standby) === "installing") return never;
     if (moveId === undefined && old?.keptFor !== undefined) return this.#retryReturn(view.service(old.keptFor), now);
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;

@@ -12,6 +12,7 @@ import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { createPlacementCheck } from "../../../plan/explain.ts";
 import type { MovePlan } from "../../../volume/move-checks.ts";
 import { describeSharingProblem, listSharingSlots } from "../../../volume/sharing-services.ts";
+import { listSidecarTasks } from "../../../volume/sidecars.ts";
 import { getSlotVolumes } from "../../../volume/slot-data.ts";
 
 /** Resolves with undefined if the node runs a version without the query. */
@@ -33,7 +34,13 @@ export async function findNodeProblem(
   if (reasons.length > 0) return `the task cannot run on ${getHostname(node)}: ${reasons.join("; ")}`;
   const problem = await findHostProblem(view, moved, plan, queryNode);
   if (problem !== undefined) return problem;
+  const sidecars = listSidecarTasks(view, moved, plan.from, plan.volumes);
   for (const { service, slot } of listSharingSlots(view, moved, plan)) {
+    const [reason] = sidecars.some(({ serviceId }) => serviceId === service.id)
+      ? createPlacementCheck(view, service)(node)
+      : [];
+    if (reason !== undefined)
+      return describeSharingProblem(moved, service, `it cannot run on ${getHostname(node)}: ${reason}`);
     const cause = await findHostProblem(view, service, { ...plan, slot }, queryNode);
     if (cause !== undefined) return describeSharingProblem(moved, service, cause);
   }

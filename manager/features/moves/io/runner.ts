@@ -12,6 +12,7 @@ import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/no
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
+import { listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import { listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
@@ -24,6 +25,8 @@ import {
   withDeadline,
 } from "../../../io/controller/node-operations.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
+import { listVolumes } from "../../../operations/replica.ts";
+import { formatSlotFlag } from "../../../volume/hints.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
 import { findNodeProblem, listConfigs } from "./node-checks.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
@@ -144,7 +147,7 @@ export class MoveRunner {
     this.#listingMs = this.#port.clock.monotonic() - startedAt;
     const configs = listConfigs(this.#service);
     const standbys = listCompleteStandbys(this.#port.view(), this.#serviceId, this.#move.slot);
-    if (returnOf === undefined) this.#rejectEmptiedVolumes(source, standbys);
+    if (returnOf === undefined) await this.#protectStandbyFiles(source, standbys);
     const standbyId = standbys.find((standby) => standby.to === to)?.id;
     for (const service of returnOf === undefined ? configs : configs.slice(0, 1))
       await this.#run(to, {
@@ -156,19 +159,26 @@ export class MoveRunner {
     return source;
   }
 
-  /**
-   * The standby copy is deleted after a move, so it must not be the only place that still has the replica's files. An
-   * empty spool or socket volume next to a volume with files is normal.
-   */
-  #rejectEmptiedVolumes(source: SourceReport, standbys: readonly Standby[]): void {
-    const { from, volumes } = this.#move;
-    if (!source.volumes.every(({ isEmpty }) => isEmpty)) return;
-    const filled = standbys.find((standby) => standby.from === from)?.filledVolumes ?? [];
-    const name = volumes.find((volume) => filled.includes(volume));
-    if (name === undefined) return;
-    throw new Error(
-      `volume ${name} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, stop the service, remove its containers and the empty volume on that node, and fail over; to discard them, create a file in the volume`,
+  /** The standby copy is deleted after a move, so it must not be the only place that still has a volume's files. */
+  async #protectStandbyFiles(source: SourceReport, standbys: readonly Standby[]): Promise<void> {
+    const { from, slot, volumes } = this.#move;
+    const standby = standbys.find((each) => each.from === from);
+    if (standby === undefined) return;
+    const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
+    const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
+    if (lost !== undefined && emptyNames.length === volumes.length)
+      throw new Error(
+        `volume ${lost} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, run "skein service failover ${this.#service.spec.Name}${formatSlotFlag(this.#service, slot)} --copy ${standby.id}"; to discard them, remove the label skein.standby`,
+      );
+    const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
+    const names = listProtectedVolumes(standby, mounts, this.#port.clock.now()).filter((name) =>
+      emptyNames.includes(name),
     );
+    if (names.length > 0)
+      await this.#port.submit(
+        { kind: "noteStandby", standbyId: standby.id, event: { kind: "emptied", names } },
+        this.#signal,
+      );
   }
 
   async #copyUntilConverged(): Promise<void> {

@@ -83,10 +83,11 @@ function listKeptCopies(view: View, service: Service, source: Source): NonNullab
     isSourceLost(view, standby) ||
     standby.volumes.some((name) => view.volume(volumeId(standby.from, name)) === undefined);
   return listSelectableCopies(view, service, source)
-    .filter((standby) => standby.from !== source.from && isLost(standby))
-    .map(({ id, to, capturedAt }) => ({
+    .filter((standby) => standby.emptiedVolumes !== undefined || (standby.from !== source.from && isLost(standby)))
+    .map(({ id, to, capturedAt, emptiedVolumes }) => ({
       Hostname: getNodeName(view, to),
       Volume: getStorageName(id),
       CapturedAt: formatRfc3339(capturedAt),
+      ...(emptiedVolumes && { EmptiedVolumes: emptiedVolumes }),
     }));
 }

@@ -3,10 +3,11 @@ import type { View } from "../../../../model/cluster/view.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { standbyCopyQuery, standbyStorageQuery } from "../../../../model/parse/node-queries.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { getStandbyState } from "../../../../model/volume/copy-state.ts";
 import { isComplete } from "../../../../model/volume/standby.ts";
 import { type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { runQuery } from "../../../io/controller/node-operations.ts";
-import { applyCopyReport, isDiscarded } from "../reports.ts";
+import { classifyCopyReport } from "../reports.ts";
 import { isConnected, runStep } from "./port.ts";
 
 /** A volume report shows only that a standby's volume exists, so the leader polls for the state of its files. */
@@ -33,7 +34,7 @@ export function listCopyChecks(port: LeaderPort, view: View): readonly Job[] {
 /** Whether the node's files are the snapshot of a source, or are already being deleted. */
 function needsNoCheck(view: View, id: string, nodeId: NodeId): boolean {
   const standby = view.standby(id);
-  return standby?.from === nodeId || (standby?.to === nodeId && isDiscarded(standby));
+  return standby?.from === nodeId || (standby?.to === nodeId && getStandbyState(standby) === "discarded");
 }
 
 async function checkCopy(port: LeaderPort, standbyId: string, nodeId: NodeId, signal: AbortSignal): Promise<void> {
@@ -49,14 +50,14 @@ async function checkCopy(port: LeaderPort, standbyId: string, nodeId: NodeId, si
   if (!isSame(standby, before)) return;
   if (storage?.copy !== undefined) {
     const report = { standbyId, nodeId, copy: storage.copy };
-    if (applyCopyReport(port.view(), report, port.clock.now()) !== undefined)
+    if (classifyCopyReport(port.view(), report, port.clock.now()) !== undefined)
       await port.submit({ kind: "reportStandbyCopy", ...report }, signal);
   } else if (standby?.to === nodeId) {
-    const { capturedAt, isMissing = false, isInstalling } = standby;
-    if (capturedAt === undefined || isInstalling === true) return;
+    const [{ capturedAt }, state] = [standby, getStandbyState(standby)];
+    if (capturedAt === undefined || state === "installing") return;
     // An older node has the copy without reporting it.
     const hasCopy = storage === undefined && (await send(standbyCopyQuery));
-    if (hasCopy === isMissing)
+    if (hasCopy === (state === "missing"))
       await port.submit({ kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy, capturedAt } }, signal);
   } else if (storage !== undefined && standby?.from !== nodeId)
     await runStep(port, { id: standbyId, volumes: [] }, { nodeId, step: { kind: "remove" } }, signal);

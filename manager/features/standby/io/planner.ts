@@ -6,7 +6,7 @@ import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
-import { getOldCopy, getReservation } from "../../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, getStandbyState } from "../../../../model/volume/copy-state.ts";
 import { type Failover, findService, isComplete } from "../../../../model/volume/standby.ts";
 import type { Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
 import { isInterruption } from "../../../io/controller/node-operations.ts";
@@ -71,7 +71,7 @@ function planStandby(
     if (findFailoverProblem(view, standby, failover, now) === undefined) return now + stopPollMs;
   if (failover !== undefined)
     return { key: failoverKey, getRetryMs: () => 500, run: () => runFailover(port, standby, failover) };
-  if (standby.isInstalling === true) {
+  if (getStandbyState(standby) === "installing") {
     const canRevert = !running.has(failoverKey) && (isConnected(port, to) || view.node(to) === undefined);
     return canRevert ? { key, run: () => revert(port, standby) } : never;
   }

@@ -11,19 +11,21 @@ import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { findService, type Standby } from "../../../../model/volume/standby.ts";
+import { getStandbyState } from "../../../../model/volume/copy-state.ts";
+import { listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
+import { findService, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
 import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
-import { isNodeLost } from "../../../operations/replica.ts";
+import { isNodeLost, listVolumes } from "../../../operations/replica.ts";
 import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
-import type { RefreshResult } from "../commands.ts";
+import { isReader } from "../../../volume/sidecars.ts";
+import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { findVersionProblem, getNodeName } from "../replica.ts";
-import { isReader } from "../sharing.ts";
 import { getPauseDebtMs } from "../status.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
@@ -37,7 +39,7 @@ export function findRefreshObstacle(view: View, { id, from, to }: PlacedStandby)
   const service = standby && findService(view, standby);
   if (standby === undefined || service === undefined || standby.retiredAt !== undefined)
     return "the standby is retired";
-  if (standby.isInstalling === true) return "a failover is using the standby copy";
+  if (getStandbyState(standby) === "installing") return "a failover is using the standby copy";
   const lostId = [from, to].find((nodeId) => isNodeLost(view, nodeId));
   if (lostId !== undefined) return `node ${getNodeName(view, lostId)} is down`;
   const blocker = findBlocker(view, service, { kind: "refresh", slot: standby.slot });
@@ -106,8 +108,9 @@ export class Refresh {
       this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
       return;
     }
+    const protectedNames = await this.#protectFiles(filledVolumes, signal);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
-    const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source }));
+    const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source, ...this.#findSeed() }));
     // Another node would not accept empty volumes either.
     const baseId = await (source.volumes.every(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
@@ -119,8 +122,26 @@ export class Refresh {
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
     await run(from, { kind: "send", to, captureId, baseId });
     this.#requireSource();
-    await run(to, { kind: "publish", captureId, capturedAt });
+    await run(to, { kind: "publish", captureId, capturedAt, protectedNames });
     this.#result = { ...this.#result, capturedAt, filledVolumes };
+  }
+
+  /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
+  async #protectFiles(filledVolumes: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+    const { id: standbyId, slot, from } = this.#standby;
+    const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
+    const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
+    const names = protectedNames.filter((name) => !filledVolumes.includes(name));
+    // The target rejects a source without any files.
+    if (names.length === 0 || filledVolumes.length === 0) return protectedNames;
+    await this.#port.submit({ kind: "noteStandby", standbyId, event: { kind: "emptied", names } }, signal);
+    throw new Error("the standby is retired");
+  }
+
+  #findSeed(): { readonly seedId?: string } {
+    const { serviceId, slot, to } = this.#standby;
+    const newest = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.to === to);
+    return newest?.emptiedVolumes === undefined ? {} : { seedId: newest.id };
   }
 
   /** The copy stays recent after such a failure, so its age would never cause an alert. */

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { isLive } from "../../model/task/task.ts";
+import { createCluster } from "../features/standby/test/cluster.ts";
+import { serviceSpec } from "../plan/scenario/spec.ts";
+
+function setUp(options = "replicas=1") {
+  const cluster = createCluster();
+  const { id } = cluster.run({ kind: "createService", spec: serviceSpec("web", `volume=data:/data:ro ${options}`.split(" ")) });
+  cluster.settle();
+  const listTasks = () =>
+    cluster.state
+      .tasksOfService(id)
+      .filter(isLive)
+      .map((task) => task.id);
+  const stopForMove = (): void => {
+    cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("w2") });
+    cluster.run({
+      kind: "advanceMove",
+      id: cluster.service.id,
+      moveId: cluster.service.move.id,
+      step: { kind: "stop" },
+    });
+    cluster.settle();
+  };
+  return { cluster, id, listTasks, stopForMove };
+}
+
+test("restarts a sidecar for a restore, but not for a backup", () => {
+  const { cluster, listTasks } = setUp();
+  const [first] = listTasks();
+  cluster.backUp();
+  cluster.settle();
+  expect(listTasks()).toEqual([first]);
+  cluster.restore("restoreService", "w1");
+  cluster.settle();
+  expect([...cluster.state.backupRuns()].flatMap(({ error }) => error ?? [])).toEqual([]);
+  expect(listTasks()).toEqual([expect.not.stringContaining(first)]);
+});
+
+test.each(["cancelMove", "removeService"] as const)("starts a stopped sidecar again after %s", (kind) => {
+  const { cluster, listTasks, stopForMove } = setUp();
+  stopForMove();
+  expect(listTasks()).toEqual([]);
+  cluster.run({ kind, id: cluster.service.id });
+  expect(listTasks()).toHaveLength(1);
+});
+
+test("keeps the replica stopped when its sidecar is removed", () => {
+  const { cluster, id, stopForMove } = setUp();
+  stopForMove();
+  cluster.run({ kind: "removeService", id });
+  expect(cluster.service.holds).toHaveLength(1);
+});
+
+test.each(["volume=data:/data", "label=com.docker.stack.namespace=bank", "skein.min-available=1 order=start-first"])(
+  "does not stop a service with %s",
+  (options) => {
+    expect(setUp(options).stopForMove).toThrow("stop that service first");
+  },
+);

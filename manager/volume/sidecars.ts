@@ -1,0 +1,58 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
+import { listManagersWithout } from "../../model/compat/capabilities.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import { isReplica } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { TaskSpec } from "../../model/service/spec.ts";
+import type { Task } from "../../model/task/task.ts";
+import { isMoveInProgress } from "../../model/volume/move.ts";
+import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } from "./copies.ts";
+
+/*
+ * A sidecar is a service that only reads another service's volumes. It keeps running during a refresh. A move, a restore
+ * or a switch to a selected copy stops it together with the replica, so that it does not keep reading the replaced files.
+ */
+
+/** Returns the names, or name templates, of the local volumes that the spec can write to. */
+export function listWritableSources(spec: TaskSpec): readonly string[] {
+  return getNodeVolumeSources(spec).filter((source) =>
+    spec.ContainerSpec.Mounts?.some(({ Source, ReadOnly }) => Source === source && ReadOnly !== true),
+  );
+}
+
+/** Whether the task cannot write to the volume with this name. */
+export function isReader(view: View, task: Task, name: string): boolean {
+  const node = task.nodeId && getTemplateNode(task.nodeId, view.node(task.nodeId));
+  return !listWritableSources(task.spec).some((source) => node && expandVolumeName(source, task, node) === name);
+}
+
+/** Whether an operation on the owner's volume may stop and restart the task. */
+export function isSidecar(view: View, owner: Service, task: Task, name: string): boolean {
+  const service = view.service(task.serviceId);
+  if (service === undefined || service.id === owner.id || !isReplica(task) || !isReader(view, task, name)) return false;
+  return (
+    // The caller may not have access to other stacks.
+    service.spec.Labels[stackLabel] === owner.spec.Labels[stackLabel] &&
+    service.spec.Mode.Replicated !== undefined &&
+    followsVolumes(service) &&
+    getServiceSettings(service.spec).minAvailable === 0 &&
+    !isMoveInProgress(service.move) &&
+    listManagersWithout(view.nodes(), "sidecarHolds").length === 0
+  );
+}
+
+/** Returns the sidecar tasks that may still be using the volumes on that node. */
+export function listSidecarTasks(
+  view: View,
+  owner: Service,
+  nodeId: NodeId,
+  names: readonly string[],
+): readonly Task[] {
+  return names
+    .flatMap((name) => view.volume(volumeId(nodeId, name)) ?? [])
+    .flatMap((copy) => findMountingTasks(view, copy).filter((task) => isSidecar(view, owner, task, copy.name)));
+}
