@@ -1,4 +1,6 @@
 import { requireAlertLogs } from "../../client/compat/responses.ts";
+import { explainUnknownValue } from "../../client/compat/unknown-value.ts";
+import { CliError } from "../../client/error.ts";
 import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
@@ -17,12 +19,20 @@ export const add = command({
   next: "run 'skein alert ls' to check the delivery status",
   flags: {
     format: stringFlag('Message format ("slack", "discord", "ntfy", "json") (default: detected from the URL)'),
+    heartbeat: boolFlag(
+      "Instead of alerts, send a GET request every minute while the cluster has a leader, for an external monitor",
+    ),
     logs: boolFlag("Include the last log lines of a failed task. Everyone who reads the alerts can see them"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [url = ""]) => {
-    const body = { URL: url, Format: values.format ?? "", ...(values.logs === true && { Logs: true }) };
-    const { ID, Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/alerts", { body });
+    if (values.heartbeat === true && values.format !== undefined)
+      throw new CliError("--heartbeat sends no messages, so omit --format", 125);
+    const Format = values.heartbeat === true ? "heartbeat" : (values.format ?? "");
+    const body = { URL: url, Format, ...(values.logs === true && { Logs: true }) };
+    const { ID, Warnings } = await api
+      .post<ServiceCreateResponse>("/skein/v1/alerts", { body })
+      .catch(explainUnknownValue('"heartbeat" is not one of', "--heartbeat"));
     for (const warning of Warnings ?? []) terminal.warn(`${warning}\n`);
     terminal.printLine(ID);
     if (values.logs === true) await requireAlertLogs(api, ID);

@@ -104,6 +104,10 @@ function formatRestoreReport(result: RestoreResult): string {
       'Scheduled backups and pruning are suspended. Restore lost volumes with "skein service recover". Then, unless this is a drill, run:\n\n    skein swarm resume',
     result.SuspendedFollow === true &&
       "Automatic image updates (skein.follow) are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
+    result.SuspendedDns === true &&
+      "Updates of DNS records are suspended. Unless this is a drill, check each node's label skein.public-address, and run:\n\n    skein swarm resume",
+    result.SuspendedHeartbeats === true &&
+      "Requests to heartbeat URLs are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants were restored from the backup. If you rotated a token or revoked a grant after the backup was made, repeat that change.",
   ];

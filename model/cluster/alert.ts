@@ -10,7 +10,11 @@ export interface Alert {
   readonly meta: Meta;
   /** Visible only to admins, because anyone who has the URL can post to the webhook. */
   readonly url: string;
-  readonly format: AlertFormat;
+  /**
+   * A `heartbeat` URL receives a request every minute, and no alerts. This is a format instead of a flag, because an older
+   * manager sends nothing in an unknown format. It would ignore a flag, and its alerts would then count as heartbeats.
+   */
+  readonly format: AlertFormat | "heartbeat";
   /** Set if alerts include the last log lines of a failed task. The lines are never stored. */
   readonly includesLogs?: true;
   /**
@@ -24,6 +28,15 @@ export interface Alert {
   readonly isGreeted: boolean;
   /** The error from the last failed delivery. */
   readonly failure?: string;
+}
+
+export function isHeartbeat({ format }: Pick<Alert, "format">): boolean {
+  return format === "heartbeat";
+}
+
+/** Returns the webhooks that receive alerts. */
+export function listAlertReceivers(view: { alerts(): Iterable<Alert> }): readonly Alert[] {
+  return [...view.alerts()].filter((alert) => !isHeartbeat(alert));
 }
 
 export interface NotifiedProblem {

@@ -25,6 +25,10 @@ export interface RestoreResult {
   readonly SuspendedBackups?: true;
   /** Present if automatic image updates (`skein.follow`) are suspended until `skein swarm resume` is run. */
   readonly SuspendedFollow?: true;
+  /** Present if updates of A and AAAA records are suspended until `skein swarm resume` is run. */
+  readonly SuspendedDns?: true;
+  /** Present if requests to heartbeat URLs are suspended until `skein swarm resume` is run. */
+  readonly SuspendedHeartbeats?: true;
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**
@@ -46,4 +50,7 @@ export interface RestoredNode {
   readonly IsReplaced: boolean;
 }
 
-export type SuspendedWork = Pick<RestoreResult, "SuspendedOrders" | "SuspendedBackups" | "SuspendedFollow">;
+export type SuspendedWork = Pick<
+  RestoreResult,
+  "SuspendedOrders" | "SuspendedBackups" | "SuspendedFollow" | "SuspendedDns" | "SuspendedHeartbeats"
+>;

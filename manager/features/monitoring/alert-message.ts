@@ -10,6 +10,8 @@ export type AlertMessage =
   | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now: number };
 
 export interface WebhookRequest {
+  /** Defaults to POST. */
+  readonly method?: "GET" | "POST";
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -38,6 +40,8 @@ export function buildWebhookRequest(
       return { url, headers: { "content-type": "text/plain; charset=utf-8" }, body: text };
     case "json":
       return json({ text, ...message });
+    case "heartbeat":
+      return { method: "GET", url, headers: {}, body: "" };
   }
 }
 

@@ -1,9 +1,10 @@
 import { invalid } from "../../../base/error.ts";
 import type { AlertId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Alert } from "../../../model/cluster/alert.ts";
+import { type Alert, isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { listManagersWithout, requireCapability } from "../../../model/compat/capabilities.ts";
 import { respondCreated, respondNoContent } from "../../api/command-route.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
@@ -70,6 +71,12 @@ function addAlert(
 ): CommandResult {
   const alerts = [...draft.alerts()];
   const existing = alerts.find(({ url }) => url === alert.url);
+  if (isHeartbeat(alert)) requireCapability(listManagersWithout(draft.nodes(), "heartbeatAlerts"), "heartbeatAlerts");
+  if (existing !== undefined && isHeartbeat(existing) !== isHeartbeat(alert)) {
+    throw invalid(
+      `this URL already receives ${isHeartbeat(existing) ? "heartbeats" : "alerts"}: remove it first with \`skein alert rm ${existing.id}\``,
+    );
+  }
   if (existing !== undefined && existing.includesLogs !== alert.includesLogs) {
     const { includesLogs: _, ...rest } = existing;
     draft.put("alert", { ...rest, ...(alert.includesLogs && { includesLogs: true }) });

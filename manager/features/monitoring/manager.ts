@@ -1,6 +1,8 @@
+import { isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { createAlertController } from "./io/alerts.ts";
+import { createHeartbeatController } from "./io/heartbeats.ts";
 import { QuorumAlertFile } from "./io/quorum-alert-file.ts";
 import { QuorumAlerts } from "./io/quorum-alerts.ts";
 import { readTaskOutput } from "./io/task-output.ts";
@@ -11,8 +13,10 @@ export const managerFeature: ManagerFeature = {
   commands,
   createControllers: (port) => [
     createAlertController({ ...port, post, readTaskOutput: (task, signal) => readTaskOutput(port, task, signal) }),
+    createHeartbeatController({ ...port, post }),
     createUsageController(port.clock, port.getComponent(createUsageCollector)),
   ],
+  findWorkToSuspend: (view) => ([...view.alerts()].some(isHeartbeat) ? { SuspendedHeartbeats: true } : undefined),
   createMonitor: ({ options, ...port }) =>
     new QuorumAlerts({ ...port, post, file: new QuorumAlertFile(options.quorumAlertPath, options.clusterId) }),
 };

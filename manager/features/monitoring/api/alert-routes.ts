@@ -1,6 +1,6 @@
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type * as answer from "../../../../model/api/responses.ts";
-import { type Alert, type AlertFormat, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
+import { type Alert, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
 import { flag, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
@@ -21,17 +21,19 @@ export function alertRoutes(): readonly ClusterRoute[] {
 }
 
 async function listAlerts(rows: ReadBackend): Promise<ApiResponse> {
-  const alerts = [...rows.view().alerts()].map(({ id, url, format, includesLogs, told, isGreeted, failure }) =>
-    buildResponse<answer.Alert>({
+  const isSuspended = rows.view().cluster()?.schedulesSuspendedAt !== undefined;
+  const alerts = [...rows.view().alerts()].map(({ id, url, format, includesLogs, told, isGreeted, failure }) => {
+    const error = isSuspended && format === "heartbeat" ? 'suspended until "skein swarm resume" is run' : failure;
+    return buildResponse<answer.Alert>({
       ID: id,
       URL: url,
       Format: format,
       Logs: includesLogs,
       Open: told.map(({ title }) => title),
-      Arrives: isGreeted && failure === undefined,
-      Error: failure,
-    }),
-  );
+      Arrives: isGreeted && error === undefined,
+      Error: error,
+    });
+  });
   return json(200, alerts);
 }
 
@@ -54,10 +56,13 @@ export function parseAlert(call: Call): Pick<Alert, "url" | "format" | "includes
     });
   }
   const format = input === "" ? detectAlertFormat(url) : parseFormat(input);
+  if (format === "heartbeat" && Logs === true)
+    throw new SkeinError("BAD_REQUEST", { reason: "Logs: a heartbeat URL receives no alerts, so omit --logs" });
   return { url, format, ...(Logs === true && { includesLogs: true as const }) };
 }
 
-function parseFormat(input: string): AlertFormat {
+function parseFormat(input: string): Alert["format"] {
+  if (input === "heartbeat") return input;
   const format = alertFormats.find((candidate) => candidate === input);
   if (format !== undefined) return format;
   throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });

@@ -3,7 +3,7 @@ import type { Clock } from "../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { AlertId } from "../../../../base/id.ts";
 import type { Problem } from "../../../../model/api/live.ts";
-import type { Alert, NotifiedProblem } from "../../../../model/cluster/alert.ts";
+import { type Alert, listAlertReceivers, type NotifiedProblem } from "../../../../model/cluster/alert.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
@@ -28,7 +28,7 @@ export function createAlertController(port: AlertsPort): Controller {
   return {
     name: "alerts",
     watches: ({ table }) => table === "alert",
-    plan: ({ view }) => ({ jobs: [...view.alerts()].length > 0 ? [new AlertNotifier(port)] : [] }),
+    plan: ({ view }) => ({ jobs: listAlertReceivers(view).length > 0 ? [new AlertNotifier(port)] : [] }),
   };
 }
 
@@ -55,7 +55,7 @@ export class AlertNotifier implements Job {
   /** Checks the cluster once, and sends each webhook the alerts that it has not received yet. */
   async run(signal: AbortSignal): Promise<void> {
     const { view, clock, findProblems, findNotices } = this.#port;
-    const alerts = [...view().alerts()];
+    const alerts = listAlertReceivers(view());
     const now = clock.now();
     const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
     const notifiedIds = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));

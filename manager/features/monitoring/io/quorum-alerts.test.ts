@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
 import type { MonitorStatus } from "../../../io/monitor.ts";
@@ -12,6 +12,7 @@ interface TestManager {
   readonly alerts: QuorumAlerts;
   leaderlessSince: number | undefined;
   canPost: boolean;
+  onPost?: () => void;
   status?: Partial<MonitorStatus>;
 }
 
@@ -45,6 +46,7 @@ async function start(id: number, leaderlessSince?: number): Promise<TestManager>
         return { leaderAddress, quorumAlertIds: [...peer.alerts.notifiedIds] };
       },
       post: async ({ body }) => {
+        manager.onPost?.();
         if (!manager.canPost) throw new Error("no route to host");
         sent.push(`m${id}: ${JSON.parse(body).text}`);
       },
@@ -169,3 +171,11 @@ test.each(["{", JSON.stringify({ clusterId: "other", since: 1, alertIds: ["a"] }
     expect(await watch(60)).toEqual([]);
   },
 );
+
+test("sends nothing to a heartbeat URL when quorum is lost", async () => {
+  for (const alert of [...rows.view().alerts()]) rows.put("alert", { ...alert, format: "heartbeat" });
+  const post = vi.fn();
+  Object.assign(await start(1, now), { onPost: post });
+  await watch(300);
+  expect(post).not.toHaveBeenCalled();
+});

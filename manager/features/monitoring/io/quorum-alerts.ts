@@ -2,7 +2,7 @@ import { nextBackoffDelay } from "../../../../base/backoff.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import { repeat } from "../../../../base/io/wait.ts";
 import type { Problem } from "../../../../model/api/live.ts";
-import type { Alert } from "../../../../model/cluster/alert.ts";
+import { type Alert, listAlertReceivers } from "../../../../model/cluster/alert.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Member } from "../../../../raft/io/types.ts";
 import { describeFullManagers } from "../../../io/membership/full-disks.ts";
@@ -102,7 +102,7 @@ export class QuorumAlerts implements ManagerMonitor {
       hung.map((member) => this.#getName(member)),
     );
     await this.#begin(
-      [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id)),
+      listAlertReceivers(view()).filter(({ id }) => !this.notifiedIds.includes(id)),
       problem,
       signal,
     );
@@ -118,7 +118,7 @@ export class QuorumAlerts implements ManagerMonitor {
     const [start, delayMs] = Number.isFinite(lostAt) ? [lostAt, alertDelayMs] : [this.#startedAt, bootAlertDelayMs];
     const leaderlessMs = clock.monotonic() - start;
     // After a restart, the webhooks come from the entries that this manager had recorded as committed.
-    const unnotifiedWebhooks = [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id));
+    const unnotifiedWebhooks = listAlertReceivers(view()).filter(({ id }) => !this.notifiedIds.includes(id));
     if (leaderlessMs < delayMs || unnotifiedWebhooks.length === 0) return;
     const { id: selfId, members } = status();
     const since = this.#sent?.since ?? Math.round(clock.now() - leaderlessMs);

@@ -1,0 +1,67 @@
+import { expect, test, vi } from "vitest";
+import { asId } from "../../../../base/id.ts";
+import { restoreOnNewManager } from "../../../control/test/restore.ts";
+import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
+import { joinCommand, TestLeader } from "../../../plan/scenario/leader.ts";
+import { createAlertController } from "./alerts.ts";
+import { createHeartbeatController } from "./heartbeats.ts";
+
+const alert = { url: "http://127.0.0.1/ping", format: "heartbeat" } as const;
+
+function setUp() {
+  const world = new TestLeader();
+  const description = { ...joinCommand("m1", "manager").description, hasPublicDns: true };
+  world.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "", description });
+  world.mustRun({ kind: "addAlert", alert });
+  const post = vi.fn(async () => undefined);
+  const elect = (): VirtualLeader =>
+    new VirtualLeader(world, (port) => [
+      createHeartbeatController({ ...port, post }),
+      createAlertController({
+        ...port,
+        post,
+        findProblems: () => [],
+        findNotices: () => [],
+        readTaskOutput: async () => [],
+      }),
+    ]);
+  return { world, post, elect };
+}
+
+test("sends one request a minute and no messages, until leadership is lost", async () => {
+  const { world, post, elect } = setUp();
+  const [leader, { index }] = [elect(), world.state];
+  await leader.clock.advance(150_000);
+  leader.stop();
+  await leader.clock.advance(150_000);
+  expect([post.mock.calls.length, world.state.index]).toEqual([3, index + 1]);
+  expect(post).toHaveBeenLastCalledWith({ method: "GET", url: alert.url, headers: {}, body: "" }, expect.anything());
+});
+
+test("records a failure, and retries before the next minute", async () => {
+  const { world, post, elect } = setUp();
+  post.mockRejectedValueOnce(new Error("status 500"));
+  const { clock } = elect();
+  await clock.advance(0);
+  expect([...world.state.alerts()][0]?.failure).toBe("status 500");
+  await clock.advance(15_000);
+  expect([...world.state.alerts()][0]?.failure).toBeUndefined();
+});
+
+test("sends nothing from a restored cluster until it is resumed", async () => {
+  const { world, post, elect } = setUp();
+  restoreOnNewManager(world);
+  const { clock } = elect();
+  await clock.advance(150_000);
+  expect(post).not.toHaveBeenCalled();
+  world.mustRun({ kind: "resumeSchedules" });
+  await clock.advance(0);
+  expect(post).toHaveBeenCalledOnce();
+});
+
+test("rejects a heartbeat URL while a manager runs an older version, and a URL with both purposes", () => {
+  expect(() => new TestLeader().mustRun({ kind: "addAlert", alert })).toThrow("m1 runs an older version");
+  expect(() => setUp().world.mustRun({ kind: "addAlert", alert: { ...alert, format: "json" } })).toThrow(
+    "already receives heartbeats",
+  );
+});
