@@ -5,7 +5,8 @@ import { inspectEach, inspectFlags } from "../inspect-each.ts";
 export const inspect = command({
   usage: "ingress inspect [OPTIONS]",
   summary: "Display the ingress settings",
-  about: "Display the ACME, DNS and trusted proxy settings of the HTTPS ingress. Secrets are shown by name.",
+  about:
+    "Display the ACME, DNS and trusted proxy settings of the HTTPS ingress, and the state of each DNS record that Skein maintains. Secrets are shown by name.",
   examples: [
     ["skein ingress inspect", "Display all settings"],
     ["skein ingress inspect --format '{{.AcmeDirectory}}'", "Print the URL of the ACME directory"],

@@ -1,3 +1,4 @@
+import { explainUnknownValue } from "../../client/compat/unknown-value.ts";
 import type { IngressUpdateRequest } from "../../model/http/ingress.ts";
 import { command } from "../command.ts";
 import { stringFlag, stringListFlag } from "../flag.ts";
@@ -30,7 +31,7 @@ export const update = command({
     "acme-challenge": stringFlag(
       'ACME challenge type for non-wildcard hosts ("http-01", "dns-01") (default "http-01")',
     ),
-    "dns-provider": stringFlag('Provider for dns-01 challenges ("rfc2136", "cloudflare")'),
+    "dns-provider": stringFlag('Provider for dns-01 challenges and for --dns-name-add ("rfc2136", "cloudflare")'),
     "dns-secret": stringFlag("Secret that contains the TSIG key (base64) or the Cloudflare API token"),
     "dns-server": stringFlag("Primary nameserver for rfc2136 (HOST[:PORT])"),
     "dns-tsig-key": stringFlag("Name of the TSIG key for rfc2136"),
@@ -38,8 +39,10 @@ export const update = command({
       'TSIG algorithm ("hmac-sha256", "hmac-sha384", "hmac-sha512") (default "hmac-sha256")',
     ),
     "dns-resolver": stringFlag(
-      "DNS resolver used to check DNS records before ACME validation (IP[:PORT]) (default: the leader's resolver)",
+      "DNS resolver used to check the records of route hosts (IP[:PORT]) (default: the leader's resolver)",
     ),
+    "dns-name-add": stringListFlag("Keep the A and AAAA records of a name pointed at the healthy ingress nodes"),
+    "dns-name-rm": stringListFlag("Stop updating the records of a name, without deleting them"),
     "proxy-protocol": stringFlag('Require the PROXY protocol from trusted proxies ("on", "off") (default "off")'),
     "trusted-proxy-add": stringListFlag("Accept X-Forwarded-* headers from an address or subnet"),
     "trusted-proxy-rm": stringListFlag("Remove a trusted proxy"),
@@ -62,8 +65,13 @@ export const update = command({
       ProxyProtocol: values["proxy-protocol"],
       TrustedProxiesAdd: values["trusted-proxy-add"],
       TrustedProxiesRemove: values["trusted-proxy-rm"],
+      // An older leader rejects these fields even if they are empty.
+      DnsNamesAdd: values["dns-name-add"].length > 0 ? values["dns-name-add"] : undefined,
+      DnsNamesRemove: values["dns-name-rm"].length > 0 ? values["dns-name-rm"] : undefined,
     };
-    const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/ingress", { body });
+    const { Warnings } = await api
+      .post<{ readonly Warnings: readonly string[] }>("/skein/v1/ingress", { body })
+      .catch(explainUnknownValue('unknown ingress setting "DnsNames', "DNS names"));
     for (const warning of Warnings) terminal.warn(`${warning}\n`);
     terminal.print("Ingress updated.\n");
     return 0;

@@ -1,4 +1,5 @@
 import { BlockList, isIP, isIPv6 } from "node:net";
+import { isPrivateAddress } from "../../base/ip/private.ts";
 import { CliError } from "../../client/error.ts";
 import type { Machine } from "./facts.ts";
 import { scripts } from "./scripts.ts";
@@ -40,11 +41,8 @@ export function parseSubnet(text: string): Subnet {
   return { text, contains: (other) => list.check(other, getAddressFamily(other)) };
 }
 
-/** 100.64.0.0/10 is used by VPNs such as Tailscale. */
-const privateSubnets = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"].map(parseSubnet);
-
 export function isPublicAddress(address: string): boolean {
-  return !privateSubnets.some((subnet) => subnet.contains(address));
+  return !isPrivateAddress(address);
 }
 
 export function formatDestination({ address, port }: Destination): string {

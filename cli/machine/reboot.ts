@@ -22,6 +22,7 @@ import type { NodeApi } from "./node-api.ts";
 import { findRestartQuorumProblem, withManagersMarkedReachable } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
 import { runWithErrorHint, waitUntil } from "./session.ts";
+import { waitUntilWithdrawn } from "./withdraw.ts";
 
 export interface RebootRequest extends MaintenanceContext {
   readonly names: readonly string[] | "all";
@@ -113,6 +114,7 @@ async function rebootNode(
     }));
     // A node that is down cannot report that its tasks have stopped.
     if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
+    await waitUntilWithdrawn(request, cluster, node);
     await waitUntil(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
       findRestartQuorumProblem(await listNodes(cluster), node.ID, request.allowQuorumLoss),
     );

@@ -12,7 +12,8 @@ import { type Lock, withLock } from "./lock.ts";
 import { connectManagers, connectNode, type MaintenanceContext, type Member, resolveNodes } from "./members.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
 import { describeEvenManagerCount, findRemovalQuorumProblem } from "./quorum.ts";
-import { runWithErrorHint, waitUntil } from "./session.ts";
+import { getCliMessage, runWithErrorHint, waitUntil } from "./session.ts";
+import { waitUntilWithdrawn } from "./withdraw.ts";
 
 export interface RemoveRequest extends MaintenanceContext {
   readonly names: readonly string[];
@@ -82,6 +83,12 @@ async function removeNode(
   await updateNode(cluster, node.ID, (spec) => ({ ...spec, Availability: "drain" }));
   if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
   if (!request.force) await waitForServices(request, cluster, runningTaskCounts);
+  // The leader also withdraws the address of a removed node, so a forced removal need not fail or wait for a dead host.
+  if (!request.force) await waitUntilWithdrawn(request, cluster, node);
+  else if (node.Status.State !== "down")
+    await waitUntilWithdrawn(request, cluster, node).catch((error: unknown) =>
+      session.log(`Warning: ${getCliMessage(error)}`),
+    );
 
   if (isManager(node) || node.Spec.Role === "manager") {
     await waitUntil(session, `a safe moment to demote ${name}`, timeoutMs, async () =>

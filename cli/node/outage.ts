@@ -12,7 +12,7 @@ export const outage = command({
   summary: "Simulate the failure of a node",
   about:
     "Simulate a node failure without changing anything. The output shows where the node's tasks would be rescheduled, " +
-    "and which tasks could not be rescheduled and why. It also warns if the managers would lose quorum.",
+    "and which tasks could not be rescheduled and why. It also warns if the managers would lose quorum, or if a route's host resolves only to this node.",
   examples: [
     ["skein node outage w1", "Check whether w1 can be shut down safely"],
     ["skein node outage --format '{{.Service}} {{.Lost}}' w1", "Show how many tasks each service would lose"],
@@ -25,7 +25,8 @@ export const outage = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const reference = encodeURIComponent(await resolveNodeName(api, name));
-    const query = values.drain === true ? { drain: "true" } : {};
+    // A drained node keeps serving routes.
+    const query = values.drain === true ? { drain: "true" } : { dns: "true" };
     const impact = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
     if (values.drain === true && impact.Drain !== true)
       throw new CliError("the leader's version does not support --drain: upgrade the managers");
@@ -37,6 +38,7 @@ export const outage = command({
       );
       for (const manager of impact.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${escapeLine(manager)}\n`);
     }
+    for (const warning of impact.Warnings ?? []) terminal.warn(`Warning: ${escapeLine(warning)}\n`);
     return 0;
   },
 });

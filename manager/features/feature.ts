@@ -68,6 +68,10 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly findWorkToSuspend?: (view: View) => SuspendedWork | undefined;
   /** Adds checks of one node to a `skein doctor` run. */
   readonly checkNode?: (node: Node, doctor: DoctorPort) => Promise<void>;
+  /** Adds checks to a `skein doctor` run that need no request to the selected nodes. */
+  readonly checkCluster?: (nodes: readonly Node[], doctor: Pick<DoctorPort, "manager" | "report">) => Promise<void>;
+  /** Returns the effects of a node's failure on clients, for `skein node outage`. May send DNS queries. */
+  readonly listOutageWarnings?: (view: View, node: Node) => Promise<readonly string[]>;
   readonly assignments?: FeatureAssignments;
   /** The kinds of channel that one node may open to another node. Unlisted kinds are denied. */
   readonly channels?: Record<string, ChannelAuthorizer>;

@@ -413,6 +413,8 @@ export interface Outage {
    * the request asks for a drain.
    */
   readonly Drain?: true;
+  /** The effects on clients of HTTP routes. Present only if the request has `dns=true`. */
+  readonly Warnings?: readonly string[];
   readonly Services: readonly ServiceOutage[];
 }
 

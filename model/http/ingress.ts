@@ -1,4 +1,5 @@
 import type { Meta } from "../cluster/meta.ts";
+import type { AddressStatus, DnsRecordSummary, ManagedName } from "./public-dns.ts";
 
 /** The ID of the only object in the `ingress` table. The object is created when it is first needed. */
 export const ingressId = "ingress";
@@ -23,6 +24,9 @@ export interface Ingress {
    * certificates.
    */
   readonly internalCa?: { readonly certificate: string; readonly key: string };
+  /** The leader maintains these two fields while `settings.dnsNames` is set. */
+  readonly publicAddresses?: readonly AddressStatus[];
+  readonly managedNames?: readonly ManagedName[];
 }
 
 export interface IngressSettings {
@@ -50,10 +54,12 @@ export interface IngressSettings {
   readonly dnsTsigKey?: string;
   readonly dnsTsigAlgorithm?: TsigAlgorithm;
   /**
-   * The DNS resolver (IP or IP:PORT) used for the checks before a domain validation. Defaults to the leader's
+   * The DNS resolver (IP or IP:PORT) used to check the records of route hosts. Defaults to the leader's
    * resolvers.
    */
   readonly dnsResolver?: string;
+  /** The names whose A and AAAA records point at the healthy ingress nodes. */
+  readonly dnsNames?: readonly string[];
 }
 
 export const defaultAcmeDirectory = "https://acme-v02.api.letsencrypt.org/directory";
@@ -66,7 +72,7 @@ type DnsProviderName = (typeof dnsProviderNames)[number];
 export const tsigAlgorithms = ["hmac-sha256", "hmac-sha384", "hmac-sha512"] as const;
 export type TsigAlgorithm = (typeof tsigAlgorithms)[number];
 
-export type ScalarSetting = Exclude<keyof IngressSettings, "trustedProxies">;
+export type ScalarSetting = Exclude<keyof IngressSettings, "trustedProxies" | "dnsNames">;
 
 /** A validated change to the settings. Omitted settings are unchanged. */
 export interface IngressUpdate {
@@ -74,17 +80,25 @@ export interface IngressUpdate {
   readonly values: Readonly<Partial<Record<ScalarSetting, string>>>;
   readonly addedProxies: readonly string[];
   readonly removedProxies: readonly string[];
+  readonly addedNames?: readonly string[];
+  readonly removedNames?: readonly string[];
 }
 
 /** The response of GET /skein/v1/ingress. A setting without a value is an empty string. */
 export type IngressResponse = Readonly<Record<Capitalize<ScalarSetting>, string>> & {
   readonly TrustedProxies: readonly string[];
+  /** These fields are present only while Skein maintains at least one DNS name. */
+  readonly DnsNames?: readonly string[];
+  readonly DnsRecords?: readonly DnsRecordSummary[];
+  readonly DnsProblems?: readonly string[];
 };
 
 /** The body of POST /skein/v1/ingress. */
 export type IngressUpdateRequest = { readonly [Name in Capitalize<ScalarSetting>]?: string | undefined } & {
   readonly TrustedProxiesAdd?: readonly string[];
   readonly TrustedProxiesRemove?: readonly string[];
+  readonly DnsNamesAdd?: readonly string[] | undefined;
+  readonly DnsNamesRemove?: readonly string[] | undefined;
 };
 
 /** Returns the names of the secrets that the settings refer to. */

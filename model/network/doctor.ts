@@ -14,6 +14,7 @@ export const doctorChecks = [
   "neighbour-table",
   "conntrack-table",
   "restic",
+  "public-address",
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 

@@ -62,24 +62,32 @@ const directoryAliases: ReadonlyMap<string, string> = new Map([
 ]);
 const valueField = boundedString(64 * 1024);
 const proxiesField = list(boundedString(64), 1000);
+const namesField = list(boundedString(254), 1000);
+
+const listFields = [
+  { field: "TrustedProxiesAdd", property: "addedProxies", parse: parseProxies },
+  { field: "TrustedProxiesRemove", property: "removedProxies", parse: parseProxies },
+  { field: "DnsNamesAdd", property: "addedNames", parse: parseNames },
+  { field: "DnsNamesRemove", property: "removedNames", parse: parseNames },
+] as const;
 
 /** Parses the body of POST /skein/v1/ingress. Keys are case-insensitive, and unknown keys are rejected. */
 export function parseIngressUpdate(body: unknown): IngressUpdate {
   if (typeof body !== "object" || body === null || Array.isArray(body)) throw invalid("the body must be a JSON object");
   const values: Partial<Record<ScalarSetting, string>> = {};
-  let [addedProxies, removedProxies]: [readonly string[], readonly string[]] = [[], []];
+  const lists: Partial<Record<(typeof listFields)[number]["property"], readonly string[]>> = {};
   for (const [key, value] of Object.entries(body).filter(([, given]) => given !== null)) {
     const lowercase = key.toLowerCase();
     const name = settingNames.find((candidate) => candidate.toLowerCase() === lowercase);
+    const listField = listFields.find(({ field }) => field.toLowerCase() === lowercase);
     if (name !== undefined) values[name] = parseValue(name, valueField.read(value, key) ?? "");
-    else if (lowercase === "trustedproxiesadd") addedProxies = parseProxies(key, value);
-    else if (lowercase === "trustedproxiesremove") removedProxies = parseProxies(key, value);
+    else if (listField !== undefined) lists[listField.property] = listField.parse(key, value);
     else {
-      const knownFields = [...settingNames.map(capitalize), "TrustedProxiesAdd", "TrustedProxiesRemove"];
+      const knownFields = [...settingNames.map(capitalize), ...listFields.map(({ field }) => field)];
       throw invalid(`unknown ingress setting ${JSON.stringify(key.slice(0, 64))}: use ${knownFields.join(", ")}`);
     }
   }
-  return { values, addedProxies, removedProxies };
+  return { values, addedProxies: [], removedProxies: [], ...lists };
 }
 
 function parseValue(name: ScalarSetting, given: string): string {
@@ -94,6 +102,15 @@ function parseProxies(key: string, value: unknown): readonly string[] {
   const invalidBlock = blocks.find((block) => !isIpv4Block(block) && !isIpv6Block(block));
   if (invalidBlock === undefined) return blocks;
   throw invalid(`${key}: ${JSON.stringify(invalidBlock)} is not an address or a subnet such as 203.0.113.0/24`);
+}
+
+function parseNames(key: string, value: unknown): readonly string[] {
+  return (namesField.read(value, key) ?? []).map((given) => {
+    const name = given.toLowerCase().replace(/\.$/, "");
+    if (/^(?=.{1,253}$)((?!-)[a-z0-9-]{1,63}(?<!-)\.)+[a-z][a-z0-9-]{0,62}$/.test(name)) return name;
+    const hint = name.startsWith("*.") ? ": point the wildcard at such a name with a CNAME record" : "";
+    throw invalid(`${key}: ${JSON.stringify(given)} is not a DNS name such as edge.example.com${hint}`);
+  });
 }
 
 function isDirectoryUrl(value: string): boolean {

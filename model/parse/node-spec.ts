@@ -1,5 +1,6 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { ingressLabel } from "../http/ingress-node.ts";
+import { maxPublicAddresses, parsePublicAddresses, publicAddressLabel } from "../http/public-address.ts";
 import {
   type Availability,
   drainLabel,
@@ -20,6 +21,12 @@ export function parseNodeSpec(json: unknown): NodeSpec {
   const ingress = raw.Labels[ingressLabel];
   if (ingress !== undefined && ingress !== "true" && ingress !== "false")
     throw invalid(`label ${ingressLabel}: "${ingress}" must be "true" or "false"`);
+  const addresses = raw.Labels[publicAddressLabel];
+  if (addresses !== undefined && parsePublicAddresses(addresses) === undefined) {
+    throw invalid(
+      `label ${publicAddressLabel}: "${addresses}" must list up to ${maxPublicAddresses} routable IP addresses, such as 203.0.113.11,2001:db8::11`,
+    );
+  }
   const limit = raw.Labels[imageLimitLabel];
   if (limit !== undefined && parsePercentage(limit) === undefined) {
     throw invalid(`label ${imageLimitLabel}: "${limit}" is not a percentage such as 85%`);

@@ -59,6 +59,8 @@ export async function runDoctor(nodes: readonly Node[], options: DoctorOptions):
   await Promise.all(Array.from({ length: maxConcurrentGroups }, work));
   options.signal.throwIfAborted();
   checkClocks(run.clocks, run.report);
+  for (const { checkCluster } of await loadManagerFeatures())
+    await checkCluster?.(nodes, { manager: options.manager, report: run.report });
   return run.report.build({ Nodes: nodes.length, Groups: groups.length });
 }
 

@@ -3,6 +3,7 @@ import { httpRoutingRoutes } from "./api/http-route.ts";
 import { findProxyProblems, findRouteCertificateProblems } from "./api/problems.ts";
 import { ingressRoutes } from "./api/settings-routes.ts";
 import { summarizeRoutes } from "./api/summary.ts";
+import { findDnsProblems } from "./public-dns/problems.ts";
 
 /** HTTP routes and their certificates. */
 export const ingress: Feature = {
@@ -14,6 +15,6 @@ export const ingress: Feature = {
   },
   findServiceProblems: findRouteCertificateProblems,
   problemTables: ["certificate"],
-  findClusterProblems: findProxyProblems,
+  findClusterProblems: (view) => [...findProxyProblems(view), ...findDnsProblems(view)],
   loadMetrics: () => import("./api/metrics.ts"),
 };

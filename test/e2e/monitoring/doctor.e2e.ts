@@ -69,7 +69,7 @@ afterAll(() => lab.down());
 test("passes on a healthy swarm and leaves nothing behind", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
-    expect(untested(found)).toEqual(["encryption-port", "restic"]);
+    expect(untested(found)).toEqual(["encryption-port", "restic", "public-address"]);
   }
   expect(await sh("w1", "ip link; ip route; nft list tables; cat /proc/mounts")).not.toMatch(/[-/g]doctor\b/);
 });

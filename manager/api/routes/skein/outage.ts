@@ -3,6 +3,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
+import { loadManagerFeatures } from "../../../features/registry.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
@@ -10,7 +11,7 @@ import { findNode } from "../../rows.ts";
 
 /**
  * `GET /skein/v1/nodes/{id}/outage`: predicts the effect on tasks and quorum if the node failed or, with `drain=true`,
- * were drained.
+ * were drained. With `dns=true`, it also resolves the hosts of HTTP routes, which can take seconds.
  */
 export function outageRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", role: "admin", handle: getNodeOutage }];
@@ -18,6 +19,7 @@ export function outageRoutes(): readonly ClusterRoute[] {
 
 async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> {
   const isDrain = parseStrictBoolean(query, "drain");
+  const checksDns = parseStrictBoolean(query, "dns");
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
@@ -33,7 +35,11 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
-  return json(200, outage);
+  if (!checksDns) return json(200, outage);
+  const warnings = await Promise.all(
+    (await loadManagerFeatures()).map(({ listOutageWarnings }) => listOutageWarnings?.(view, node) ?? []),
+  );
+  return json(200, { ...outage, Warnings: warnings.flat() } satisfies answer.Outage);
 }
 
 function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view: View): answer.ServiceOutage {

@@ -10,6 +10,8 @@ import { parseIngressUpdate } from "../../../../model/parse/ingress-update.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
+import { findDnsProblems } from "../public-dns/problems.ts";
+import { summarizeRecords } from "../public-dns/summary.ts";
 
 /** Routes for the cluster-wide settings of the HTTPS ingress. */
 export function ingressRoutes(): readonly ClusterRoute[] {
@@ -36,6 +38,11 @@ async function inspectIngress(rows: ReadBackend): Promise<ApiResponse> {
     DnsResolver: settings.dnsResolver ?? "",
     ProxyProtocol: settings.proxyProtocol ?? "off",
     TrustedProxies: settings.trustedProxies ?? [],
+    ...(settings.dnsNames && {
+      DnsNames: settings.dnsNames,
+      DnsRecords: summarizeRecords(rows.view()),
+      DnsProblems: findDnsProblems(rows.view()).map(({ title, cause }) => `${title}: ${cause}`),
+    }),
   };
   return json(200, response);
 }

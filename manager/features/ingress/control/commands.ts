@@ -3,18 +3,23 @@ import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../../../../model/http/ingress.ts";
 import { ingressId } from "../../../../model/http/ingress.ts";
+import type { AddressStatus, ManagedName } from "../../../../model/http/public-dns.ts";
 import { respondWithWarningList } from "../../../api/command-route.ts";
 import { done } from "../../../control/check.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { readIngressUpdate } from "../api/settings-routes.ts";
+import { saveManagedName, savePublicAddresses } from "./dns-names.ts";
 import { describeIngressUpdate, updateIngress } from "./settings.ts";
 
 type IngressCommand =
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
   /** Sent by the leader to store the ingress keys. Existing keys are never overwritten. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }
+  /** The leader sends these two commands for health-driven DNS. */
+  | { readonly kind: "savePublicAddresses"; readonly statuses: readonly AddressStatus[] }
+  | { readonly kind: "saveManagedName"; readonly state: ManagedName }
   | {
       /** Stores certificates. Only the leader sends this command. */
       readonly kind: "saveCertificates";
@@ -50,6 +55,12 @@ export const commands: CommandTable<IngressCommand> = {
   },
   createIngressKeys: { access: "admin", audit: "none", apply: createIngressKeys },
   saveCertificates: { access: "admin", audit: "none", apply: saveCertificates },
+  savePublicAddresses: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, { statuses }) => savePublicAddresses(draft, statuses),
+  },
+  saveManagedName: { access: "admin", audit: "none", apply: (draft, { state }) => saveManagedName(draft, state) },
 };
 
 function createIngressKeys(

@@ -13,6 +13,7 @@ import {
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { nameKey } from "../../../store/index.ts";
+import { applyNameChanges, checkNameChanges, dropUnlistedNames } from "./dns-names.ts";
 
 const maxTrustedProxies = 1000;
 const rfc2136Settings = ["dnsServer", "dnsTsigKey", "dnsTsigAlgorithm"] as const;
@@ -21,15 +22,19 @@ export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Cont
   const row = draft.ingress() ?? { id: ingressId, meta: newMeta(now), settings: {} };
   const settings = applyUpdate(row.settings, update);
   validateCombination(settings);
+  const nameWarnings = checkNameChanges(draft, update);
   for (const name of getIngressSecretNames(update.values)) {
     if (name !== "" && !draft.has("secret", "name", nameKey(name)))
       throw new SkeinError("NOT_FOUND", { kind: "secret", name });
   }
   if (JSON.stringify(settings) !== JSON.stringify(row.settings))
-    draft.put("ingress", { ...row, settings, settingsChangedAt: now });
+    draft.put("ingress", dropUnlistedNames({ ...row, settings, settingsChangedAt: now }));
   const trustsAllClients = update.addedProxies.some((block) => block.endsWith("/0"));
   const warning = "every client is now a trusted proxy, so any client can forge its address in X-Forwarded-For";
-  return { id: ingressId, warnings: [...(trustsAllClients ? [warning] : []), ...listExposedSecrets(draft, update)] };
+  return {
+    id: ingressId,
+    warnings: [...(trustsAllClients ? [warning] : []), ...listExposedSecrets(draft, update), ...nameWarnings],
+  };
 }
 
 /**
@@ -49,13 +54,16 @@ function listExposedSecrets(draft: Draft, { values }: IngressUpdate): readonly s
 }
 
 /** Lists the changes for the audit log. None of the settings is secret, but CA certificates are too long to include. */
-export function describeIngressUpdate({ values, addedProxies, removedProxies }: IngressUpdate): readonly string[] {
+export function describeIngressUpdate(update: IngressUpdate): readonly string[] {
+  const { values, addedProxies, removedProxies, addedNames = [], removedNames = [] } = update;
   return [
     ...Object.entries(values).map(([name, value]) =>
       name === "acmeCa" && value !== "" ? getFlagName(name) : `${getFlagName(name)}=${value}`,
     ),
     ...addedProxies.map((block) => `trusted-proxy-add ${block}`),
     ...removedProxies.map((block) => `trusted-proxy-rm ${block}`),
+    ...addedNames.map((name) => `dns-name-add ${name}`),
+    ...removedNames.map((name) => `dns-name-rm ${name}`),
   ];
 }
 
@@ -71,7 +79,13 @@ function applyUpdate(before: IngressSettings, update: IngressUpdate): IngressSet
   // If the DNS provider changes, reset the options of the previous provider.
   const replacesProvider = values.dnsProvider !== undefined && values.dnsProvider !== before.dnsProvider;
   const resetSettings = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
-  const mergedSettings = { ...before, ...Object.fromEntries(resetSettings), ...values, trustedProxies: proxies };
+  const mergedSettings = {
+    ...before,
+    ...Object.fromEntries(resetSettings),
+    ...values,
+    trustedProxies: proxies,
+    dnsNames: applyNameChanges(before.dnsNames ?? [], update),
+  };
   const entries = Object.entries<string | readonly string[]>(mergedSettings);
   return Object.fromEntries(entries.filter(([, value]) => value.length > 0));
 }
@@ -89,6 +103,7 @@ function validateCombination(settings: IngressSettings): void {
   if (acmeEabKeyId !== undefined) requireSetting("acmeEabSecret", describeSetting("acmeEabKeyId"));
   if (acmeEabSecret !== undefined) requireSetting("acmeEabKeyId", describeSetting("acmeEabSecret"));
   if (acmeChallenge === "dns-01") requireSetting("dnsProvider", "the dns-01 challenge");
+  if (settings.dnsNames !== undefined) requireSetting("dnsProvider", `the DNS name ${settings.dnsNames[0]}`);
   if (dnsSecret !== undefined) requireSetting("dnsProvider", describeSetting("dnsSecret"));
   if (dnsProvider !== undefined) requireSetting("dnsSecret", `the DNS provider ${dnsProvider}`);
   if (dnsProvider === "rfc2136") {

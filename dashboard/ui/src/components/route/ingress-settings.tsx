@@ -7,6 +7,7 @@ import {
   getFlagName,
   type IngressResponse,
   type IngressUpdateRequest,
+  type ScalarSetting,
   stagingAcmeDirectory,
   tsigAlgorithms,
 } from "../../../../../model/http/ingress.ts";
@@ -26,7 +27,7 @@ const directoryNames: ReadonlyMap<string, string> = new Map([
   [stagingAcmeDirectory, "Let's Encrypt (staging)"],
 ]);
 
-type Setting = Exclude<keyof IngressResponse, "TrustedProxies">;
+type Setting = Capitalize<ScalarSetting>;
 type Edits = Readonly<Partial<Record<Setting, string>>>;
 
 /** Only admins can read these settings. */
@@ -54,6 +55,7 @@ export function IngressCard(): ReactNode {
             "ACME email": data.AcmeEmail || "Not set",
             Challenge: data.AcmeChallenge,
             "DNS provider": data.DnsProvider || "None",
+            ...(data.DnsNames && { "DNS names": data.DnsNames.join(", ") }),
             "Trusted proxies": data.TrustedProxies.join(", ") || "None",
             "PROXY protocol": data.ProxyProtocol,
           }}

@@ -1,46 +1,85 @@
+import type { Clock } from "../../../../../base/clock.ts";
 import { createTrustContext } from "../../../../../base/io/outbound-request.ts";
+import { canonicalAddress, isIpAddress } from "../../../../../base/ip/address.ts";
 import { asArray, asString } from "../../../../../base/json.ts";
+import { recordTtlSeconds } from "../../../../../model/http/public-dns.ts";
+import type { NameRecords } from "../../public-dns/plan-records.ts";
 import { listZoneCandidates } from "../state.ts";
-import { type DnsProvider, delegationHint, recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
-import { asObject, type JsonObject, parseObject, sanitize, send } from "./http.ts";
+import { type DnsProvider, type DnsRecord, delegationHint, RateLimitError } from "./dns-provider.ts";
+import { asObject, getRetryAfterMs, type JsonObject, parseObject, sanitize, send } from "./http.ts";
 
 const permissionsHint = "the API token needs the permissions Zone:Read and DNS:Edit for the zone";
+const pageSize = 500;
+/** The TTL value 1 means "automatic". */
+const automaticTtlSeconds = 300;
 
 export class CloudflareProvider implements DnsProvider {
   readonly #apiUrl: string;
   readonly #token: string;
   readonly #trust = createTrustContext(undefined);
+  readonly #clock: Pick<Clock, "now">;
+  readonly #pathsByName = new Map<string, string>();
 
-  constructor(apiUrl: string, token: string) {
+  constructor(apiUrl: string, token: string, clock: Pick<Clock, "now">) {
     if (!/^[!-~]+$/.test(token)) throw new Error("the DNS secret must contain only the Cloudflare API token");
     this.#apiUrl = apiUrl;
     this.#token = token;
+    this.#clock = clock;
   }
 
-  async addRecord(record: TxtRecord, signal: AbortSignal): Promise<void> {
-    const path = await this.#findRecordsPath(record.name, signal);
-    if ((await this.#findRecordIds(path, record, signal)).length > 0) return;
-    const body = { type: "TXT", name: record.name, content: `"${record.value}"`, ttl: recordTtlSeconds };
-    await this.#call("POST", path, signal, body);
+  async addRecord(record: DnsRecord, signal: AbortSignal): Promise<void> {
+    const { type, name, value, isProxied = false } = record;
+    const path = await this.#findRecordsPath(name, signal);
+    const [existing] = await this.#findRecords(record, signal);
+    if (existing === undefined) {
+      const data = type === "TXT" ? { content: `"${value}"` } : { content: value, proxied: isProxied };
+      await this.#call("POST", path, signal, { type, name, ...data, ttl: isProxied ? 1 : recordTtlSeconds });
+    } else if (type !== "TXT" && getTtl(existing) > recordTtlSeconds)
+      await this.#call("PATCH", `${path}/${getId(existing)}`, signal, { ttl: recordTtlSeconds });
   }
 
-  async removeRecord(record: TxtRecord, signal: AbortSignal): Promise<void> {
+  async removeRecord(record: DnsRecord, signal: AbortSignal): Promise<void> {
     const path = await this.#findRecordsPath(record.name, signal);
-    for (const id of await this.#findRecordIds(path, record, signal))
-      await this.#call("DELETE", `${path}/${id}`, signal);
+    for (const found of await this.#findRecords(record, signal))
+      await this.#call("DELETE", `${path}/${getId(found)}`, signal);
+  }
+
+  async listRecords(name: string, signal: AbortSignal): Promise<NameRecords> {
+    const all = await this.#readRecords(name, signal);
+    const records = all.filter(({ type }) => type === "A" || type === "AAAA");
+    return {
+      records: records.map((record) => ({ address: getValue(record), ttl: getTtl(record) })),
+      hasCname: all.some(({ type }) => type === "CNAME"),
+      isProxied: records.some(({ proxied }) => proxied === true),
+    };
   }
 
   async #findRecordsPath(name: string, signal: AbortSignal): Promise<string> {
-    for (const candidate of listZoneCandidates(name).slice(1)) {
+    const known = this.#pathsByName.get(name);
+    if (known !== undefined) return known;
+    // The name itself may be the apex of a zone, unless it is a challenge name.
+    for (const candidate of listZoneCandidates(name).slice(name.startsWith("_") ? 1 : 0)) {
       const [zone] = await this.#call("GET", `/zones?name=${candidate}`, signal);
-      if (zone !== undefined) return `/zones/${getId(zone)}/dns_records`;
+      if (zone === undefined) continue;
+      const path = `/zones/${getId(zone)}/dns_records`;
+      this.#pathsByName.set(name, path);
+      return path;
     }
     throw new Error(`Cloudflare has no zone for ${name}: ${permissionsHint}, or ${delegationHint}`);
   }
 
-  async #findRecordIds(path: string, { name, value }: TxtRecord, signal: AbortSignal): Promise<readonly string[]> {
-    const records = await this.#call("GET", `${path}?type=TXT&name=${name}&per_page=100`, signal);
-    return records.filter(({ content }) => asString(content).replaceAll('"', "") === value).map(getId);
+  async #findRecords({ type, name, value }: DnsRecord, signal: AbortSignal): Promise<readonly JsonObject[]> {
+    return (await this.#readRecords(name, signal)).filter(
+      (record) => record["type"] === type && getValue(record) === value,
+    );
+  }
+
+  async #readRecords(name: string, signal: AbortSignal): Promise<readonly JsonObject[]> {
+    const path = await this.#findRecordsPath(name, signal);
+    const records = await this.#call("GET", `${path}?name=${name}&per_page=${pageSize}`, signal);
+    if (records.length >= pageSize)
+      throw new Error(`${name} has ${pageSize} or more records: remove the unused records`);
+    return records;
   }
 
   /** Calls the Cloudflare API. Returns the response's `result` field if that field is a list. */
@@ -53,10 +92,23 @@ export class CloudflareProvider implements DnsProvider {
     const messages = asArray(errors).map((error) => asString(asObject(error)["message"]));
     const detail = sanitize(messages.join("; ").replaceAll(this.#token, "***"));
     const fix = [400, 401, 403].includes(response.status) ? `: ${permissionsHint}` : "";
-    throw new Error(`Cloudflare returned HTTP status ${response.status} (${detail})${fix}`);
+    const message = `Cloudflare returned HTTP status ${response.status} (${detail})${fix}`;
+    if (response.status === 429) throw new RateLimitError(message, getRetryAfterMs(response, this.#clock.now()) ?? 0);
+    throw new Error(message);
   }
 }
 
 function getId({ id }: JsonObject): string {
   return encodeURIComponent(asString(id));
+}
+
+function getValue({ content }: JsonObject): string {
+  const text = asString(content);
+  return isIpAddress(text) ? canonicalAddress(text) : text.replaceAll('"', "");
+}
+
+/** Resolvers never receive the address of a proxied record, so they cannot cache that address. */
+function getTtl({ ttl, proxied }: JsonObject): number {
+  if (proxied === true) return 0;
+  return ttl === 1 ? automaticTtlSeconds : Number(ttl);
 }

@@ -3,9 +3,10 @@ import { omit } from "../../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../../base/error.ts";
 import type { Diagnosis } from "../diagnosis.ts";
 import { dayMs, getValidatedName, minuteMs } from "../state.ts";
+import { createDnsProvider } from "./credentials.ts";
 import { challengeLabel, followDelegation } from "./dns-delegation.ts";
 import { createResolver, findAuthoritativeServers, isPublished } from "./dns-lookup.ts";
-import { type CertificateWriter, createDnsProvider, type JobContext, OrderFailureError } from "./job-context.ts";
+import { type CertificateWriter, type JobContext, OrderFailureError } from "./job-context.ts";
 import { hashToBase64Url } from "./jws.ts";
 import { poll } from "./poll.ts";
 
@@ -43,7 +44,7 @@ export async function publishChallenge(
   }
   const subject = `the TXT record ${name}${name === challengeName ? "" : ` (the CNAME target of ${challengeName})`}`;
   try {
-    await createDnsProvider(context).addRecord(record, signal);
+    await createDnsProvider(context).addRecord({ ...record, type: "TXT" }, signal);
   } catch (error) {
     const causes = [getErrorMessage(error), ...(delegation.problem === undefined ? [] : [delegation.problem])];
     throw createFailure(`failed to create ${subject}: ${causes.join("; ")}`);
@@ -64,7 +65,7 @@ export async function removeChallenge(context: JobContext, writer: CertificateWr
   const { challengeRecord: record } = writer.row;
   if (record === undefined) return;
   try {
-    await createDnsProvider(context).removeRecord(record, signal);
+    await createDnsProvider(context).removeRecord({ ...record, type: "TXT" }, signal);
   } catch (error) {
     signal.throwIfAborted();
     log("failed to remove the TXT record of an ACME challenge", { name: record.name, error: getErrorMessage(error) });

@@ -1,6 +1,9 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
+import { formatIpv6Groups, parseIpv6Groups } from "../../../../../base/ip/address.ts";
 import type { TsigAlgorithm } from "../../../../../model/http/ingress.ts";
-import { recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
+import { recordTtlSeconds } from "../../../../../model/http/public-dns.ts";
+import type { NameRecords } from "../../public-dns/plan-records.ts";
+import type { DnsRecord } from "./dns-provider.ts";
 
 /* The DNS messages of dynamic updates (RFC 2136), and their TSIG signatures (RFC 8945). */
 
@@ -10,34 +13,64 @@ export interface TsigKey {
   readonly secret: Buffer;
 }
 
-export interface DnsResponse {
+export interface DnsResponse extends Pick<NameRecords, "records" | "hasCname"> {
   /** The TSIG error if there is one, and otherwise the RCODE. */
   readonly code: number;
   readonly hasSoaAnswer: boolean;
+  readonly isAuthoritative: boolean;
   readonly isAuthentic: boolean;
 }
 
-const types = { soa: 6, txt: 16, tsig: 250 } as const;
+const types = { A: 1, CNAME: 5, SOA: 6, TXT: 16, AAAA: 28, TSIG: 250, ANY: 255 } as const;
 const classes = { internet: 1, none: 254, any: 255 } as const;
 const updateFlags = 5 << 11;
 const headerBytes = 12;
 const additionalCountOffset = 10;
 const fudgeSeconds = 300;
 
-export function encodeSoaQuery(id: number, name: string): Buffer {
-  return Buffer.concat([uint16(id, 0, 1, 0, 0, 0), encodeName(name), uint16(types.soa, classes.internet)]);
+export function encodeQuery(id: number, name: string, type: "SOA" | "A" | "AAAA"): Buffer {
+  return Buffer.concat([uint16(id, 0, 1, 0, 0, 0), encodeName(name), uint16(types[type], classes.internet)]);
 }
 
-export function encodeUpdate(id: number, zone: string, action: "add" | "remove", { name, value }: TxtRecord): Buffer {
-  const [recordClass, ttl] = action === "add" ? [classes.internet, recordTtlSeconds] : [classes.none, 0];
+export function encodeUpdate(id: number, zone: string, action: "add" | "remove", record: DnsRecord): Buffer {
+  const encodeChange = (recordClass: number, ttl: number): Buffer =>
+    Buffer.concat([
+      encodeName(record.name),
+      uint16(types[record.type], recordClass, 0, ttl),
+      withLengthPrefix(encodeData(record)),
+    ]);
+  const changes = [
+    // Knot ignores the TTL of a record that already exists, so an address is replaced. An update is atomic.
+    ...(action === "remove" || record.type !== "TXT" ? [encodeChange(classes.none, 0)] : []),
+    ...(action === "add" ? [encodeChange(classes.internet, recordTtlSeconds)] : []),
+  ];
   return Buffer.concat([
-    uint16(id, updateFlags, 1, 0, 1, 0),
+    uint16(id, updateFlags, 1, 0, changes.length, 0),
     encodeName(zone),
-    uint16(types.soa, classes.internet),
-    encodeName(name),
-    uint16(types.txt, recordClass, 0, ttl),
-    withLengthPrefix(encodeString(value)),
+    uint16(types.SOA, classes.internet),
+    ...changes,
   ]);
+}
+
+/** Encodes an update that changes nothing. Its only prerequisite fails with NXDOMAIN unless the name has records. */
+export function encodeNameCheck(id: number, zone: string, name: string): Buffer {
+  return Buffer.concat([
+    uint16(id, updateFlags, 1, 1, 0, 0),
+    encodeName(zone),
+    uint16(types.SOA, classes.internet),
+    encodeName(name),
+    uint16(types.ANY, classes.any, 0, 0, 0),
+  ]);
+}
+
+function encodeData({ type, value }: DnsRecord): Buffer {
+  if (type === "TXT") return encodeString(value);
+  return type === "A" ? Buffer.from(value.split(".").map(Number)) : uint16(...parseIpv6Groups(value));
+}
+
+function decodeAddress(data: Buffer): string {
+  if (data.length === 4) return data.join(".");
+  return formatIpv6Groups(Array.from({ length: 8 }, (_, index) => data.readUInt16BE(2 * index)));
 }
 
 /** Appends a TSIG record to a message that has no additional records. */
@@ -60,7 +93,7 @@ export function signMessage(
   const signed = Buffer.concat([
     message,
     encodeName(key.name),
-    uint16(types.tsig, classes.any, 0, 0),
+    uint16(types.TSIG, classes.any, 0, 0),
     withLengthPrefix(data),
   ]);
   signed.writeUInt16BE(1, additionalCountOffset);
@@ -77,11 +110,25 @@ export function decodeResponse(message: Buffer, key: TsigKey, requestMac: Buffer
   const records = Array.from({ length: answers + authorities + additionals }, () => {
     const [start, fields] = [offset, skipName(message, offset)];
     offset = fields + 10 + message.readUInt16BE(fields + 8);
-    return { start, type: message.readUInt16BE(fields), data: message.subarray(fields + 10, offset) };
+    return {
+      start,
+      type: message.readUInt16BE(fields),
+      ttl: message.readUInt32BE(fields + 4),
+      data: message.subarray(fields + 10, offset),
+    };
   });
-  const response = { code: message.readUInt8(3) & 0x0f, hasSoaAnswer: answers > 0 && records[0]?.type === types.soa };
+  const answerRecords = records.slice(0, answers);
+  const response = {
+    code: message.readUInt8(3) & 0x0f,
+    isAuthoritative: (message.readUInt8(2) & 0x04) !== 0,
+    hasSoaAnswer: answerRecords[0]?.type === types.SOA,
+    hasCname: answerRecords.some(({ type }) => type === types.CNAME),
+    records: answerRecords
+      .filter(({ type }) => type === types.A || type === types.AAAA)
+      .map(({ data, ttl }) => ({ address: decodeAddress(data), ttl })),
+  };
   const tsig = records.at(-1);
-  if (additionals === 0 || tsig?.type !== types.tsig) return { ...response, isAuthentic: false };
+  if (additionals === 0 || tsig?.type !== types.TSIG) return { ...response, isAuthentic: false };
   const timersOffset = skipName(tsig.data, 0);
   const macEnd = timersOffset + 10 + tsig.data.readUInt16BE(timersOffset + 8);
   const mac = tsig.data.subarray(timersOffset + 10, macEnd);

@@ -154,10 +154,10 @@ describe("RFC 2136", () => {
   test("checks DNS propagation at the authoritative nameservers, and removes only its own TXT value", async () => {
     const provider = new Rfc2136Provider({ host: "127.0.0.2", port: knot.port }, key, cluster.clock);
     const name = "_acme-challenge.deep.down.corp.test";
-    const records = ["one", "two"].map((value) => ({ name, value }));
+    const records = ["one", "two"].map((value) => ({ type: "TXT" as const, name, value }));
     const servers = await findAuthoritativeServers(createResolver(knot.address), name, knot.port);
     for (const record of records) await provider.addRecord(record, signal);
-    await provider.removeRecord({ name, value: "one" }, signal);
+    await provider.removeRecord({ type: "TXT", name, value: "one" }, signal);
     expect(await Promise.all(records.map((record) => isPublished(servers, record)))).toEqual([false, true]);
   });
 
@@ -174,7 +174,7 @@ describe("RFC 2136", () => {
     await once(server.listen(port, "127.0.0.1"), "listening");
     onTestFinished(() => void server.close());
     const provider = new Rfc2136Provider({ host: "127.0.0.1", port }, key, cluster.clock);
-    await expect(provider.addRecord({ name: "a.corp.test", value: "x" }, signal)).rejects.toThrow(
+    await expect(provider.addRecord({ type: "TXT", name: "a.corp.test", value: "x" }, signal)).rejects.toThrow(
       "no valid TSIG signature",
     );
   });

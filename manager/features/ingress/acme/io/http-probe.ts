@@ -1,4 +1,4 @@
-import { get, type IncomingMessage } from "node:http";
+import { get, type IncomingMessage, type RequestOptions } from "node:http";
 import { withTimeout } from "../../../../../base/io/with-timeout.ts";
 import { isIpv6 } from "../../../../../base/ip/address.ts";
 import type { AddressProbe } from "../diagnosis.ts";
@@ -35,7 +35,17 @@ export async function probeAddress(address: string, request: ProbeRequest, signa
 
 async function fetchToken(address: string, request: ProbeRequest, signal: AbortSignal): Promise<AddressProbe> {
   const { host, port, token, thumbprint } = request;
-  const options = { host: address, port, path: `/.well-known/acme-challenge/${token}`, headers: { host } };
+  const path = `/.well-known/acme-challenge/${token}`;
+  const { status, body } = await fetchDirectly({ host: address, port, path, headers: { host } }, signal);
+  const isExpected = status === 200 && body === `${token}.${thumbprint}`;
+  return isExpected ? { address, outcome: "ok" } : { address, outcome: "other-server", status };
+}
+
+/** Sends a GET request on a new connection, and returns the start of the response. */
+export async function fetchDirectly(
+  options: RequestOptions,
+  signal: AbortSignal,
+): Promise<{ readonly status: number; readonly body: string }> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     get({ ...options, agent: false, signal }, resolve).on("error", reject);
   });
@@ -44,7 +54,5 @@ async function fetchToken(address: string, request: ProbeRequest, signal: AbortS
     body += part.toString("latin1");
     if (body.length > 1024) break;
   }
-  const { statusCode: status = 0 } = response;
-  const isExpected = status === 200 && body.trim() === `${token}.${thumbprint}`;
-  return isExpected ? { address, outcome: "ok" } : { address, outcome: "other-server", status };
+  return { status: response.statusCode ?? 0, body: body.trim() };
 }
