@@ -39,6 +39,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "ingress/io/test/harness.ts": ["haproxy"],
   "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
   "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
+  "manager/features/ingress/public-dns/io/servers.test.ts": ["knot"],
   "overlay-net/io/doctor/neighbour-probes.test.ts": ["ip"],
   "overlay-net/io/host-variants.test.ts": ["Debian mirror"],
   "overlay-net/io/kernel/nft-context.test.ts": ["nft"],
@@ -62,6 +63,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "restic",
     "rsync",
   ],
+  "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
 };
