@@ -461,7 +461,8 @@ test.each([
 
 test("warns if a deploy leaves a protected path to a public route", async () => {
   await deploy(combinedStack);
-  expect((await deploy(createStack(createService("web", publicRoute)))).stderr).toContain("now serves a.test/admin");
+  const { stderr: warning } = await deploy(createStack(createService("web", publicRoute)));
+  expect(warning).toContain(`now serves a.test/admin: ${Cluster.hasOlderManager ? "" : "if the path must stay"}`);
 });
 
 test("removes a stack's public route before the protected path within it", async () => {

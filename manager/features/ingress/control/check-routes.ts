@@ -84,7 +84,7 @@ function requireSafeRollback(draft: Draft, service: Service, spec: ServiceSpec):
   const restoreAll =
     spec.Labels[stackLabel] === undefined
       ? "To restore the routes, change the labels of both services"
-      : "To restore the routes too, deploy the earlier compose file with skein stack deploy";
+      : "To restore the routes too, use skein stack rollback, or deploy the earlier compose file";
   throw invalid(
     `${cause}, so service ${spec.Name} was not rolled back. ${restoreAll}. To restore only the image, run: skein service update --image ${spec.TaskTemplate.ContainerSpec.Image} ${spec.Name}`,
   );
@@ -109,11 +109,14 @@ function listAccessWarnings(
           labels !== service.spec.Labels || fallback.labels !== after.Labels || fallback.route.name !== route.name,
       )
       .map(({ host, path }) => host + path);
+    // A stack revision, which is a compound command, already moves routes in a safe order.
+    const fix =
+      check.context.execute === undefined
+        ? "to move a protected route between services, use skein stack deploy"
+        : "if the path must stay protected, give that route the same restrictions";
     return urls.length === 0
       ? []
-      : [
-          `a route with other or no access restrictions now serves ${[...new Set(urls)].join(", ")}: to move a protected route between services, use skein stack deploy`,
-        ];
+      : [`a route with other or no access restrictions now serves ${[...new Set(urls)].join(", ")}: ${fix}`];
   }
   const removed = getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
     accessKeys
