@@ -19,6 +19,8 @@ export interface Progress<Result> {
   readonly plainLines?: readonly string[];
   /** Set if the poll printed a message. The next status then starts below that message instead of erasing it. */
   readonly hasPrinted?: boolean;
+  /** Extends the interval before the next poll. */
+  readonly minDelayMs?: number;
 }
 
 export interface WaitContext extends Pick<ClientContext, "now" | "signal"> {
@@ -63,12 +65,12 @@ export async function waitFor<Result>(
   let show = createDisplay(terminal, options.log);
   try {
     for (;;) {
-      const { done, lines, plainLines, hasPrinted } = await poll(timer);
+      const { done, lines, plainLines, hasPrinted, minDelayMs = 0 } = await poll(timer);
       if (hasPrinted === true) show = createDisplay(terminal, options.log);
       if (lines !== undefined && options.quiet !== true) show(lines, plainLines ?? lines);
       if (done !== undefined) return done.result;
       if (timeout !== undefined && timer.getElapsedMs() >= timeout.ms) return timeout.onExpiry();
-      await sleep(intervalMs);
+      await sleep(Math.max(intervalMs, minDelayMs));
     }
   } catch (error) {
     if (signal.aborted && interruptHint !== undefined) terminal?.warn(`\nInterrupted. ${interruptHint}\n`);

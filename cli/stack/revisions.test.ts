@@ -120,7 +120,7 @@ test("lists the revision of each service after a failure", async () => {
 test("fails the revision when --timeout expires", async () => {
   const { outcome } = await startStuckDeploy(1, "--timeout=2s --atomic");
   cluster.play("wait 2000");
-  const stderr = expect.stringMatching(/timed out after 2s.*shop_web: not created\n.*has no successful revision/s);
+  const stderr = expect.stringMatching(/has no successful revision.*timed out after 2s.*shop_web: not created\n$/s);
   expect(await outcome).toMatchObject({ exitCode: 1, stderr });
 });
 
@@ -135,6 +135,16 @@ test("waits for the rollback of a failed --atomic deploy, and exits with code 1"
   });
   expect(getImages()).toBe("api:1,web:1");
   expect(await readHistory()).toEqual(["3/rollback to 1/succeeded", "2/deploy/failed", "1/deploy/succeeded"]);
+});
+
+test("stops watching the rollback of an --atomic deploy after --timeout, and the rollback continues", async () => {
+  await deploy(1);
+  const { outcome } = await startStuckDeploy(2, "--atomic --timeout=2s -q");
+  failApi();
+  expect(await outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("The rollback continues") });
+  cluster.play("wait 10000");
+  cluster.runTasks();
+  expect((await readHistory())[0]).toBe("3/rollback to 1/succeeded");
 });
 
 test.each([

@@ -1,6 +1,6 @@
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import type { ClientContext } from "../context.ts";
-import { printTaskWarnings, reportConverged, reportKeptImages } from "../service/wait.ts";
+import { getTimeoutMs, printTaskWarnings, reportConverged, reportKeptImages } from "../service/wait.ts";
 import { describePending, printFailureCause, printServiceRevisions } from "./failure-report.ts";
 import type { RevisionOptions } from "./request.ts";
 import { listRevisions } from "./revisions.ts";
@@ -38,7 +38,7 @@ export async function followRevision(
     const watcher = new RevisionWatcher(context, stack, Revision, options);
     const undo =
       RollbackTo === undefined ? `skein stack ${isNewStack === true ? "rm" : "rollback"} ${stack}` : undefined;
-    const revision = await watchUntilInterrupted(context, stack, watcher, undo);
+    const revision = await watchUntilInterrupted(context, stack, watcher, { undoCommand: undo });
     const quiet = options.quiet === true || keepsImage;
     if (!(await reportResult(context, { stack, options: { ...options, quiet } }, watcher, revision))) return 1;
   }
@@ -65,10 +65,10 @@ async function watchUntilInterrupted(
   { terminal, signal }: ClientContext,
   stack: string,
   watcher: RevisionWatcher,
-  undoCommand: string | undefined,
+  { undoCommand, limitMs }: { readonly undoCommand?: string | undefined; readonly limitMs?: number | undefined },
 ): Promise<StackRevisionDetails> {
   try {
-    return await watcher.watch();
+    return await watcher.watch(limitMs);
   } catch (error) {
     if (!signal.aborted) throw error;
     terminal.warn(`\nInterrupted. ${describeContinuation(stack, watcher.revision)}`);
@@ -118,9 +118,12 @@ async function reportFailure(
   if (revision.RolledBackBy !== undefined) {
     terminal.warn(`Rolling back stack ${stack}, because --atomic is set\n`);
     const rollbackWatcher = new RevisionWatcher(context, stack, revision.RolledBackBy, options);
-    const rollback = await watchUntilInterrupted(context, stack, rollbackWatcher, undefined);
+    // --timeout limits only the watching, because a rollback that times out would leave a mixed stack.
+    const limitMs = options.timeout ? getTimeoutMs(options) : undefined;
+    const rollback = await watchUntilInterrupted(context, stack, rollbackWatcher, { limitMs });
     if (rollback.State === "succeeded")
       terminal.warn(`Stack ${stack} was rolled back to revision ${rollback.RollbackTo}\n`);
+    else if (rollback.State === "deploying") terminal.warn(describeContinuation(stack, rollback));
     else await reportResult(context, { stack, options }, rollbackWatcher, rollback);
     return;
   }
@@ -128,6 +131,4 @@ async function reportFailure(
   if (revision.State !== "failed" || revision.Kind === "rollback") return;
   const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
   if (target !== undefined) terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback ${stack}\n`);
-  else if (revision.Atomic)
-    terminal.warn(`Stack ${stack} was not rolled back, because it has no successful revision\n`);
 }

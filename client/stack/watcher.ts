@@ -17,6 +17,9 @@ const maxPollMs = 30_000;
 const minPollMs = 5_000;
 /** Limits the size of a poll. The remaining services are polled once these have converged. */
 const maxPolledServices = 50;
+/** A large deploy has larger polls and also takes longer, so a fixed interval would make the leader's work quadratic. */
+const delayPerServiceMs = 10;
+const maxDelayMs = 2_000;
 
 /** Shows the progress of a stack revision. The managers alone decide its result. */
 export class RevisionWatcher {
@@ -49,8 +52,9 @@ export class RevisionWatcher {
     return [...this.#views.values()];
   }
 
-  /** Polls until the revision has a result, or only once with --detach. */
-  watch(): Promise<StackRevisionDetails> {
+  /** Polls until the revision has a result, or only once with --detach. After `limitMs`, returns it unfinished. */
+  watch(limitMs = Number.POSITIVE_INFINITY): Promise<StackRevisionDetails> {
+    const endsAt = this.#context.now() + limitMs;
     const ms = getTimeoutMs(this.#options);
     const onExpiry = (): never => {
       throw new CliError(
@@ -62,7 +66,8 @@ export class RevisionWatcher {
         const progress = await this.#poll(Math.ceil(Math.max(minPollMs, Math.min(ms || maxPollMs, maxPollMs))));
         // The managers enforce the timeout as long as they are available.
         timer.restart();
-        return progress;
+        const result = this.#context.now() < endsAt ? undefined : this.#revision;
+        return result === undefined ? progress : { ...progress, done: { result } };
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
         this.#outage = error.message;
@@ -84,7 +89,9 @@ export class RevisionWatcher {
     const { views } = this;
     const hasStarted = revision.Services.some(({ State }) => State === "updating" || State === "monitoring");
     const waiting = revision.WaitingFor === undefined || hasStarted ? [] : [`Waiting for ${revision.WaitingFor}`];
+    const updating = revision.Services.filter(({ State }) => State === "updating");
     return {
+      minDelayMs: Math.min(maxDelayMs, delayPerServiceMs * updating.length),
       hasPrinted: (await this.failures.printFirst(views)) || hasPrintedSteps,
       done: revision.State === "deploying" ? undefined : { result: revision },
       lines: [...renderProgress(views, { width: width - 1, height: height - 2 }), ...waiting],
