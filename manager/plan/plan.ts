@@ -33,6 +33,7 @@ import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
+import { listWaitingRollouts } from "./release/dependencies.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { getNextConditionCheck, trackConditions } from "./track-conditions.ts";
@@ -96,7 +97,8 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
     cache.schedule("place", "", placePendingTasks(draft, cycle) ? never : options.now);
-    for (const id of findNewlyBlockedServices(draft)) cache.schedule("service", id, options.now);
+    for (const id of [...findNewlyBlockedServices(draft), ...listWaitingRollouts(draft)])
+      cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of serviceResults) {
     try {

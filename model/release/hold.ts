@@ -20,6 +20,8 @@ export interface UpdateHold {
   readonly phase: HoldPhase;
   /** The task that runs the release command in the current update attempt. */
   readonly releaseTaskId?: TaskId;
+  /** Set while the release command has succeeded, but the update waits for the release command of another service. */
+  readonly hasSucceeded?: true;
   /** The number of canary tasks that have exited during the current update attempt. */
   readonly restarts?: number;
   /** Set if the failure action is `rollback`, but the previous spec is no longer valid. */
@@ -49,6 +51,12 @@ export function isHeld<Row extends Service>(service: Row): service is Row & Pick
 
 export function isCanaryPhase({ phase }: UpdateHold): boolean {
   return phase.startsWith("canary_");
+}
+
+/** Whether the service's update has a release command that has not succeeded. */
+export function hasUnfinishedRelease({ updateStatus }: Service): boolean {
+  const hold = updateStatus?.hold;
+  return hold !== undefined && !isCanaryPhase(hold) && hold.hasSucceeded !== true;
 }
 
 /**

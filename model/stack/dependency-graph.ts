@@ -28,6 +28,10 @@ export class DependencyGraph {
     return allowed.length === dependents.length;
   }
 
+  listDependents(name: string, condition: Condition): readonly string[] {
+    return [...this.#edges].flatMap(([other, edges]) => (edges.get(name) === condition ? [other] : []));
+  }
+
   listDependencies(names: readonly string[], condition: Condition): readonly string[] {
     const edges = names.flatMap((name) => [...(this.#edges.get(name) ?? [])]);
     return [...new Set(edges.flatMap(([other, required]) => (required === condition ? [other] : [])))];

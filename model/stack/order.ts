@@ -2,8 +2,8 @@ import { precondition } from "../../base/error.ts";
 import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
 import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
-import { releaseLabels } from "../release/release-command.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
+import { addReleaseDependencies } from "./release-order.ts";
 import { sortForRemoval } from "./removal-order.ts";
 import { type Handover, listHandovers } from "./route-handover.ts";
 import { listReservations, type ReservationSpec } from "./route-reservations.ts";
@@ -36,6 +36,8 @@ export interface DeployOrder {
   readonly steps: readonly DeployStep[];
   readonly reservations: readonly ReservationSpec[];
   readonly handovers: readonly Handover[];
+  /** For a service with a release command, the services whose release commands run between that command and its rollout. */
+  readonly laterReleases: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Returns the steps of a deploy or rollback. Throws if there is a cycle, or if no order keeps protected routes protected. */
@@ -55,9 +57,9 @@ export function orderDeploy(input: OrderInput): DeployOrder {
 
   const graph = new DependencyGraph(new Map(services.map(({ spec, dependsOn }) => [spec.Name, dependsOn])));
   for (const handover of handovers) addHandover(graph, handover, input);
-  addPortDependencies(graph, specs, existing);
+  const portDonors = addPortDependencies(graph, specs, existing);
   addAuthDependencies(graph, specs, existing);
-  addReleaseDependencies(graph, specs, existing);
+  const laterReleases = addReleaseDependencies(graph, { stack: input.stack, specs, existing, portDonors });
 
   const successors = handovers.filter(({ last }) => predecessors.some(({ Name }) => Name === last));
   const steps: readonly DeployStep[] = [
@@ -76,7 +78,7 @@ export function orderDeploy(input: OrderInput): DeployOrder {
     { kind: "verify" },
     ...toRemovals(serving),
   ];
-  return { steps, reservations, handovers };
+  return { steps, reservations, handovers, laterReleases };
 }
 
 function toWait(running: readonly string[], released: readonly string[]): readonly DeployStep[] {
@@ -126,12 +128,16 @@ function addHandover(graph: DependencyGraph, handover: Handover, { stack, pruned
   );
 }
 
-/** A port that moves between services must be free first. A rollback needs the opposite order of its deploy. */
+/**
+ * A port that moves between services must be free first. A rollback needs the opposite order of its deploy. Returns the
+ * services that pass on a port.
+ */
 function addPortDependencies(
   graph: DependencyGraph,
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
-): void {
+): readonly string[] {
+  const donors: string[] = [];
   const listPorts = ({ EndpointSpec, Labels }: OrderedSpec): readonly string[] => [
     ...(EndpointSpec?.Ports ?? []).flatMap(({ Protocol = "tcp", PublishedPort }) =>
       PublishedPort ? [`${Protocol}/${PublishedPort}`] : [],
@@ -153,7 +159,9 @@ function addPortDependencies(
       takers.map(([name]) => name),
       "released",
     );
+    if (takers.length > 0) donors.push(spec.Name);
   }
+  return donors;
 }
 
 /** A route that switches to a new authentication service would deny all requests until that service has started. */
@@ -169,28 +177,4 @@ function addAuthDependencies(
     for (const target of listAuthServices(Labels))
       if (graph.has(target) && !labelsBefore.has(target)) graph.addDependents(target, [Name], "running");
   }
-}
-
-/**
- * Keeps new code away from a database that has not been migrated. Two new services start together: there is no old
- * version to protect, and the release command may need the other service.
- */
-function addReleaseDependencies(
-  graph: DependencyGraph,
-  specs: readonly OrderedSpec[],
-  existing: readonly OrderedSpec[],
-): void {
-  const existingNames = new Set(existing.map(({ Name }) => Name));
-  for (const spec of specs.filter(({ Labels }) => Labels[releaseLabels.command] !== undefined)) {
-    const names = specs.filter((other) => hasSameImage(spec, other)).map(({ Name }) => Name);
-    const dependents = names.filter((name) => existingNames.has(name) || existingNames.has(spec.Name));
-    graph.addDependents(spec.Name, dependents, "released");
-  }
-}
-
-/** Services that are built from the same directory have different image names, but the same digest. */
-function hasSameImage(left: OrderedSpec, right: OrderedSpec): boolean {
-  const [leftName, leftDigest] = left.TaskTemplate.ContainerSpec.Image.split("@");
-  const [rightName, rightDigest] = right.TaskTemplate.ContainerSpec.Image.split("@");
-  return leftName === rightName || (leftDigest !== undefined && leftDigest === rightDigest);
 }

@@ -76,6 +76,8 @@ export interface PlannedService {
   readonly specId: string;
   readonly effect: StackObjectChange["Effect"];
   readonly dependsOn: readonly string[];
+  /** See `DeployOrder.laterReleases`. */
+  readonly laterReleases?: readonly string[];
   /** An index into `StackPlan.registryAuths`. */
   readonly auth?: number;
   readonly extensionLabels?: readonly string[];

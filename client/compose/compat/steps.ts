@@ -43,13 +43,7 @@ export class StepRunner {
   async run(): Promise<boolean> {
     const { api, terminal } = this.#context;
     try {
-      for (const step of this.#order.steps) {
-        if (step.kind !== "wait" && step.kind !== "verify") await this.#apply(step);
-        else if (
-          (await (step.kind === "wait" ? this.#wait([...step.running, ...step.released]) : this.#verify())) !== 0
-        )
-          return false;
-      }
+      for (const step of this.#order.steps) if ((await this.#take(step)) !== 0) return false;
       return true;
     } catch (error) {
       // After any other error, such as a timeout, the first service may have changed.
@@ -64,46 +58,33 @@ export class StepRunner {
     }
   }
 
-  async #apply(step: Exclude<DeployStep, { readonly kind: "wait" | "verify" }>): Promise<void> {
-    const { stack, services, existing } = this.#deployment;
-    if (step.kind === "unreserve") {
-      const current = await listStackServices(this.#context.api, stack);
-      for (const unused of listUnusedReservations(
-        current,
-        services.map(({ spec }) => spec),
-      ))
-        await this.#remove(unused);
-      this.#reservations = [];
-      return;
-    }
-    const { kind, name } = step;
+  /** Returns the exit code. */
+  async #take(step: DeployStep): Promise<number> {
+    if (step.kind === "wait") return this.#wait([...step.running, ...step.released]);
+    if (step.kind === "verify") return this.#verify();
+    await (step.kind === "unreserve" ? this.#unreserve() : this.#change(step));
+    return 0;
+  }
+
+  async #change({ kind, name }: DeployStep & { readonly name: string }): Promise<void> {
+    const { services, existing } = this.#deployment;
     const before = existing.find(({ Spec }) => Spec.Name === name);
-    const write = (service: FileService): Promise<WaitTarget> =>
-      writeService(this.#context, this.#deployment, service, this.#hasWaited);
     if (kind === "stop") return stopService(this.#context, assertPresent(before, name));
-    if (kind === "reserve") {
-      const reservation = {
-        key: name,
-        before,
-        spec: assertPresent(
-          this.#order.reservations.find(({ Name }) => Name === name),
-          name,
-        ),
-      };
-      this.#reservations = [...this.#reservations, { ...reservation, id: (await write(reservation)).id }];
-      return;
-    }
     await this.#requireHandovers(name);
     if (kind === "remove") return this.#remove(assertPresent(before, name));
-    this.#written.set(
-      name,
-      await write(
-        assertPresent(
-          services.find(({ spec }) => spec.Name === name),
-          name,
-        ),
-      ),
-    );
+    const reservations = this.#order.reservations.map((spec) => ({ key: name, before, spec }));
+    const found = [...services, ...reservations].find(({ spec }) => spec.Name === name);
+    const service = assertPresent(found, name);
+    const target = await writeService(this.#context, this.#deployment, service, this.#hasWaited);
+    if (kind === "write") this.#written.set(name, target);
+    else this.#reservations = [...this.#reservations, { ...service, id: target.id }];
+  }
+
+  async #unreserve(): Promise<void> {
+    const current = await listStackServices(this.#context.api, this.#deployment.stack);
+    const specs = this.#deployment.services.map(({ spec }) => spec);
+    for (const unused of listUnusedReservations(current, specs)) await this.#remove(unused);
+    this.#reservations = [];
   }
 
   async #remove({ ID, Spec }: Service): Promise<void> {

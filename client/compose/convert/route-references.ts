@@ -1,4 +1,4 @@
-import { isHttpLabel, parseStoredRoutes } from "../../../model/http/route.ts";
+import { isHttpLabel } from "../../../model/http/route.ts";
 import { splitRouteKey } from "../schema/skein-keys.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -44,11 +44,6 @@ export function toRouteKeys(labels: Labels): Labels {
 /** Returns the secrets and configs that a service's HTTP route labels refer to. */
 export function listLabelReferences(labels: Labels): readonly RouteReference[] {
   return Object.entries(toRouteKeys(labels)).flatMap(([key, value]) => parseRouteReference(key, value) ?? []);
-}
-
-/** Returns the services that the `forward-auth` labels of a service name. */
-export function listAuthServices(labels: Labels): readonly string[] {
-  return parseStoredRoutes(labels).flatMap(({ options }) => options?.forwardAuth?.serviceName ?? []);
 }
 
 /** Replaces the name of the service in every `forward-auth` value of flattened `x-skein` keys. */

@@ -38,6 +38,8 @@ function checkWaitingUpdate(name: string, hold: UpdateHold, ageMs: number): Find
     case "release_pending":
     case "canary_starting":
       if (ageMs < startTimeoutMs) return undefined;
+      if (hold.hasSucceeded === true)
+        return { level: "warning", title: `The update of ${name} has not started yet`, ...explainSuggestion };
       return { level: "warning", title: `${describeStage(name, hold)} has not started yet`, ...explainSuggestion };
     case "canary_ready":
       if (ageMs < reminderMs) return undefined;

@@ -13,6 +13,7 @@ import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-ro
 import { advance, endRevision } from "./control/advance.ts";
 import type { DeployRequest, RequestOptions } from "./control/request.ts";
 import { restoreService } from "./control/restore-service.ts";
+import { putRevision } from "./control/retention.ts";
 import type { RollbackRequest } from "./control/rollback.ts";
 import { submitRevision } from "./control/submit.ts";
 import { getDeploy } from "./history.ts";
@@ -22,6 +23,8 @@ type StackCommand =
   | ({ readonly kind: "rollBackStack" } & RollbackRequest)
   /** Takes the steps that are due, with the permissions of the revision's author. */
   | { readonly kind: "advanceStack"; readonly id: string }
+  /** Sent by the controller after a leader change or a clock jump, so that such time does not count as waiting. */
+  | { readonly kind: "restartStackTimeout"; readonly id: string }
   /** Sent by the controller if the planner has rejected the result of a step. */
   | { readonly kind: "failStackRevision"; readonly id: string; readonly revision: number; readonly error: string }
   /** A step of the rollback to the stack's revision `to`. */
@@ -65,6 +68,15 @@ export const commands: CommandTable<StackCommand> = {
     audit: "none",
     isCompound: true,
     apply: (draft, { id }, context) => ({ warnings: [], hasMore: advance(draft, id, context) }),
+  },
+  restartStackTimeout: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, { id }, { now }) => {
+      const revision = findUnfinishedRevision(draft.stack(id));
+      if (revision !== undefined) putRevision(draft, id, { ...revision, stepAt: now });
+      return done;
+    },
   },
   failStackRevision: {
     access: "admin",

@@ -3,7 +3,7 @@ import { getMaximum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
-import { isCanaryPhase } from "../../../model/release/hold.ts";
+import { hasUnfinishedRelease } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
@@ -11,7 +11,15 @@ import type { DeployStep } from "../../../model/stack/order.ts";
 import { findUnfinishedRevision, type PlannedService, type Stack } from "../../../model/stack/stack.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import type { Failed, Health } from "./health.ts";
-import { type Deploy, findStackService, getDeploy, listWrittenNames } from "./history.ts";
+import {
+  type Deploy,
+  findStackService,
+  getDeploy,
+  hasSucceeded,
+  listDeploys,
+  listRecordedServices,
+  listWrittenNames,
+} from "./history.ts";
 import { checkPendingService, checkWrittenService } from "./interference.ts";
 
 export type Decision =
@@ -186,11 +194,11 @@ function listAwaited(
     return [...written.filter(({ health }) => !isUp(health)), ...monitored];
   }
   const [running, released] = [new Set(step.running), new Set(step.released)];
-  return written.filter(({ entry, service: { updateStatus }, health }) => {
+  return written.filter(({ entry, service, health }) => {
     if (isUp(health)) return false;
     // The bad version may be the reason why an unchanged dependency is down.
     if (running.has(entry.name)) return revision.kind !== "rollback" || entry.effect !== "keep";
-    return released.has(entry.name) && updateStatus?.hold !== undefined && !isCanaryPhase(updateStatus.hold);
+    return released.has(entry.name) && hasUnfinishedRelease(service);
   });
 }
 
@@ -253,6 +261,20 @@ function findLateFailure({ stack, revision, plan }: Deploy, { view, now }: Decis
     if (failure?.cause === "update") ending ??= toFailure(entry.name, failure);
   }
   return ending;
+}
+
+/** An update can fail after further revisions have kept its spec. Returns the earlier successes that have that spec. */
+export function listSuccessesWithFailedSpec(view: View, failed: Deploy, now: Instant): readonly Deploy[] {
+  const { failure } = failed.revision;
+  const findEntry = ({ plan }: Deploy): PlannedService | undefined =>
+    listRecordedServices(plan).find(({ name }) => name === failure?.Service);
+  if (failure?.Cause !== "update" || findEntry(failed)?.effect !== "keep") return [];
+  const successes = listDeploys(view, failed.stack).filter(hasSucceeded);
+  const first = successes.findIndex((other) => findEntry(other)?.specId === findEntry(failed)?.specId);
+  // A spec that has worked for longer is still a valid target, and so is the only success.
+  if (first < 1 || now > (successes[first]?.revision.finishedAt ?? 0) + lateFailureMs) return [];
+  const affected = successes.slice(first);
+  return affected.every((other) => findEntry(other)?.specId === findEntry(failed)?.specId) ? affected : [];
 }
 
 function formatNames(targets: readonly Target[]): string {

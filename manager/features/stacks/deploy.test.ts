@@ -1,6 +1,9 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { precondition } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
+import { findNotices } from "../../api/overview/problem.ts";
 import { createDraft } from "../../store/draft.ts";
+import { advance } from "./control/advance.ts";
 import { managerFeature } from "./manager.ts";
 import { deployer, enableStackRevisions, StackClient } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
@@ -104,6 +107,110 @@ describe("order", () => {
     for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag} replicas=3 delay=400000` });
     expect(cluster.states).toEqual(["succeeded", "succeeded"]);
   });
+});
+
+describe("release commands with the same image", () => {
+  const file = (tag: number, options = "") => ({
+    ...migrating(tag),
+    proxy: "after=web",
+    admin: `image=app:${tag} skein.release.command=seed ${options}`,
+  });
+  const listReplicaImages = () =>
+    new Set(cluster.runningTasks.flatMap(({ release, spec }) => (release ? [] : [spec.ContainerSpec.Image])));
+
+  test("run one at a time, and before every rollout", async () => {
+    await cluster.deploy(file(1));
+    await cluster.admin.deploy(file(2));
+    await cluster.wait(8);
+    expect(cluster.commands.slice(2)).toEqual(["app:2"]);
+    await cluster.wait(10);
+    cluster.changeLeader();
+    expect(listReplicaImages()).toEqual(new Set(["app:1", "proxy:1"]));
+    await cluster.finish();
+    expect([cluster.states[1], cluster.commands.slice(2)]).toEqual(["succeeded", ["app:2", "app:2"]]);
+  });
+
+  test.each(["pause", "rollback"])("keep the old replicas when the second fails with the action %s", async (action) => {
+    await cluster.deploy(file(1));
+    await cluster.deploy(file(2, `skein.release.command=false onfail=${action}`));
+    await cluster.wait(20);
+    expect([cluster.states[1], listReplicaImages()]).toEqual(["failed", new Set(["app:1", "proxy:1"])]);
+    await cluster.deploy(file(2));
+    expect([cluster.states[2], cluster.commands.length], "the fix runs one command").toEqual(["succeeded", 5]);
+  });
+
+  test("let the rollout continue after a manual fix of the second command", async () => {
+    await cluster.deploy(file(1));
+    await cluster.deploy(file(2, "skein.release.command=false"));
+    cluster.updateService("admin", "skein.release.command=seed");
+    await cluster.wait(30);
+    expect(cluster.getService("web").updateStatus?.state).toBe("completed");
+  });
+
+  test.each(["after=web", "after=proxy", "skein.release.wait-for=web", "skein.stopped=true"])(
+    "do not deadlock when the second service has %s",
+    async (option) => {
+      for (const tag of [1, 2]) await cluster.deploy(file(tag, option));
+      expect(cluster.states).toEqual(["succeeded", "succeeded"]);
+    },
+  );
+
+  test("do not delay a new service that they wait for", async () => {
+    await cluster.deploy({ web: migrating(1).web });
+    await cluster.deploy({ ...migrating(2), web: `${migrating(2).web} skein.release.wait-for=worker` });
+    expect(cluster.states).toEqual(["succeeded", "succeeded"]);
+  });
+});
+
+describe("failure", () => {
+  test.each([
+    ["loss of quorum", () => cluster.changeLeader(3_600_000)],
+    ["clock jump", () => Object.assign(cluster.world, { now: cluster.world.now + 3_600_000 })],
+  ])("is not caused by a %s that exceeds the timeout", async (_, interrupt) => {
+    await cluster.deploy(chain(1));
+    await cluster.admin.deploy(chain(2), { Atomic: true, TimeoutMs: 30_000 });
+    interrupt();
+    await cluster.finish();
+    expect(cluster.states).toEqual(["succeeded", "succeeded"]);
+  });
+
+  test("is sent to webhooks, although the rollback has left every service healthy", async () => {
+    for (const tag of [1, "bad"]) await cluster.deploy(chain(tag), { Atomic: true });
+    expect(findNotices(cluster.world.state, cluster.world.now)).toMatchObject([
+      {
+        title: "The deploy of stack shop (revision 2) failed",
+        details: expect.stringMatching(/shop_api.*revision 3/s),
+      },
+    ]);
+  });
+
+  test("is recorded and rolled back when the planner rejects a later step", async () => {
+    await cluster.deploy(chain(1));
+    await cluster.admin.deploy(chain(2), { Atomic: true });
+    vi.spyOn(cluster.world, "mustRun").mockImplementationOnce(() => {
+      throw precondition("no free ports");
+    });
+    await cluster.finish();
+    expect(await cluster.admin.inspect(2)).toMatchObject({ Error: "no free ports", RolledBackBy: 3 });
+    expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  });
+
+  test("of a superseded revision does not affect its successor", async () => {
+    for (const tag of [1, 2]) await cluster.admin.deploy(chain(tag));
+    cluster.world.mustRun({ kind: "failStackRevision", id: "shop", revision: 1, error: "no free ports" });
+    expect(cluster.states).toEqual(["superseded", "deploying"]);
+  });
+});
+
+test("warns after a success if a service runs only on a node without a data path", async () => {
+  await cluster.admin.deploy({ db: "volume=shop_data:/data" });
+  await cluster.wait(1);
+  const { state, now, mint } = cluster.world;
+  const draft = createDraft(state);
+  const conditions = [{ kind: "no-data-path", state: "active", since: now, detail: "" }] as const;
+  for (const node of state.nodes()) draft.put("node", { ...node, conditions });
+  advance(draft, "shop", { now: now + 5_000, mint, features: [], voters: [] });
+  expect(draft.stackPlan("shop/1")?.laterWarnings?.join()).toContain("shop_db is unreachable from other nodes");
 });
 
 describe("check", () => {

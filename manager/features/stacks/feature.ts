@@ -1,9 +1,11 @@
 import type { ClusterRoute } from "../../api/call.ts";
 import type { Feature } from "../feature.ts";
+import { findFailureNotices } from "./notices.ts";
 
 /** Applies stack deploys in order, and keeps their history. */
 export const stacks: Feature = {
   loadManager: () => import("./manager.ts"),
+  findNotices: findFailureNotices,
   createRoutes: () => [createRoute("revisions", "listRevisions"), createRoute("revisions/:number", "inspectRevision")],
 };
 

@@ -3,7 +3,7 @@ import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
 import { type Failed, findUpdateFailure } from "./health.ts";
-import { getSpec } from "./history.ts";
+import { type Deploy, findStackService, getSpec } from "./history.ts";
 import { isOnSpec } from "./recorded-spec.ts";
 
 /* Detects that the planner or a user has taken a service off its revision. These checks read no tasks. */
@@ -30,6 +30,12 @@ export function checkPendingService(view: View, entry: PlannedService, service: 
   const { revision = 0, specVersion = 0 } = entry.before ?? {};
   const isNewer = (service.revision?.number ?? 1) > revision && service.specVersion > specVersion;
   return isNewer && !isOnSpec(view, service.spec, getSpec(view, entry)) ? modified : undefined;
+}
+
+/** Whether a user has updated the service after the revision was accepted, as opposed to rolling the service back. */
+export function hasNewerVersion(view: View, { stack, plan }: Deploy, name: string): boolean {
+  const [entry, service] = [plan.services.find((each) => each.name === name), findStackService(view, stack, name)];
+  return entry !== undefined && service !== undefined && checkPendingService(view, entry, service) !== undefined;
 }
 
 const modified: Failed = {

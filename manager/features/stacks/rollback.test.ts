@@ -126,6 +126,32 @@ describe("atomic deploy", () => {
     },
   );
 
+  test("does not undo a manual fix for the stuck revision", async () => {
+    await cluster.deploy({ web: "" });
+    await cluster.admin.deploy({ web: "image=web:hang" }, { Atomic: true });
+    cluster.updateService("web", "image=web:3");
+    await cluster.wait(20);
+    expect([cluster.states, cluster.runningImages]).toEqual([["succeeded", "failed"], ["web:3"]]);
+  });
+
+  test("returns the other services when a user rolls back one service", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    await cluster.admin.deploy({ api: "image=api:2", web: "image=web:hang" }, { Atomic: true });
+    const { id, meta, spec } = cluster.getService("web");
+    const version = meta.version;
+    cluster.world.mustRun({ kind: "updateService", id, version, spec, registryAuthFrom: "spec", rollback: true });
+    await cluster.finish();
+    expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  });
+
+  test("skips the revision that introduced a version which crashes only after the next revision", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    for (const api of ["", "image=api:2"]) await cluster.deploy({ api, web: "image=web:late" }, { Atomic: true });
+    await cluster.wait(100);
+    expect(cluster.states).toEqual(["succeeded", "failed", "failed", "succeeded"]);
+    expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  });
+
   test("keeps the replica that the failed update has not replaced", async () => {
     await cluster.deploy({ web: "order=start-first" });
     const tasks = cluster.runningTasks;
@@ -153,6 +179,17 @@ describe("retention", () => {
     ]);
     expect(await rollBack()).toMatchObject({ RollbackTo: 1 });
     expect(await deploySecret("good")).toMatchObject({ Unchanged: true });
+  });
+
+  test("drops large revisions early, but never the last success", async () => {
+    await cluster.deploy({ web: "" });
+    const env = Array.from({ length: 9 }, (_, index) => `V${index}=${"x".repeat(100_000)}`);
+    for (let tag = 0; tag < 5; tag += 1) {
+      const large = `after=web image=app:${tag} env=${env}`;
+      await cluster.admin.deploy({ web: "image=web:hang", left: large, right: large });
+    }
+    expect((await cluster.admin.listRevisions()).map((revision) => revision.Number)).toEqual([1, 3, 4, 5, 6]);
+    expect(await rollBack()).toMatchObject({ RollbackTo: 1 });
   });
 
   test("lets a user remove a leaked secret, and restores the revision only with a replacement", async () => {

@@ -1,8 +1,21 @@
+import { never } from "../../../base/clock.ts";
+import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import {
+  getReportedUpdateState,
+  getRequestedService,
+  type HeldService,
+  hasUnfinishedRelease,
+  isCanaryPhase,
+  isReplica,
+} from "../../../model/release/hold.ts";
+import { hasSameContainer } from "../../../model/release/transitions.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import { getPlanId, type PlannedService } from "../../../model/stack/stack.ts";
 import { isAvailable, isLive } from "../../../model/task/task.ts";
+import type { Draft } from "../../store/draft.ts";
 
 /**
  * Finds the first of the release command's dependencies that is not ready. Returns what the command is waiting for,
@@ -16,6 +29,43 @@ export function findUnreadyDependency(service: Service, names: readonly string[]
     if (event !== undefined) return `service ${dependency.spec.Name} to ${event}`;
   }
   return undefined;
+}
+
+/**
+ * Returns a service whose release command must also succeed before this service's replicas are updated. The wait
+ * outlasts a failed stack revision, so that the fix does not repeat the command that has succeeded.
+ */
+export function findLaterRelease({ spec, updateStatus }: HeldService, view: View): string | undefined {
+  const stack = spec.Labels[stackLabel] ?? "";
+  const revision = view.stack(stack)?.revisions.at(-1);
+  if (revision === undefined || updateStatus.startedAt > (revision.finishedAt ?? never)) return undefined;
+  const entries = view.stackPlan(getPlanId(stack, revision.number))?.services ?? [];
+  const names = entries.find(({ name }) => name === spec.Name)?.laterReleases ?? [];
+  return entries.find((entry) => names.includes(entry.name) && !isReleased(entry, view))?.name;
+}
+
+/** Returns the waiting services for which this cycle may have changed the result of `findLaterRelease`. */
+export function listWaitingRollouts(draft: Draft): readonly ServiceId[] {
+  const stacks = new Set<string>();
+  for (const { table, id } of draft.changes()) {
+    if (table === "stack") stacks.add(id);
+    const stack = table === "service" ? draft.get(table, id)?.spec.Labels[stackLabel] : undefined;
+    const revision = stack === undefined ? undefined : draft.stack(stack)?.revisions.at(-1);
+    if (stack !== undefined && revision !== undefined && revision.state !== "succeeded") stacks.add(stack);
+  }
+  return [...stacks]
+    .flatMap((stack) => draft.find("service", "stack", stack))
+    .flatMap(({ id, updateStatus }) => (updateStatus?.hold?.hasSucceeded === true ? [id] : []));
+}
+
+function isReleased({ name, specId, before }: PlannedService, view: View): boolean {
+  const [service, planned] = [view.serviceByName(name), view.stackSpec(specId)];
+  if (service === undefined || planned === undefined) return before !== undefined;
+  if (isStopped(planned.spec)) return true;
+  if (hasUnfinishedRelease(service)) return false;
+  const { spec, specVersion } = getRequestedService(service);
+  // A user may have fixed the service with an update that is newer than the revision.
+  return specVersion > (before?.specVersion ?? 0) || hasSameContainer(spec, planned.spec);
 }
 
 /**

@@ -13,7 +13,7 @@ import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { isUnkillable } from "../reconcile/stopping.ts";
-import { findUnreadyDependency } from "./dependencies.ts";
+import { findLaterRelease, findUnreadyDependency } from "./dependencies.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
@@ -71,11 +71,19 @@ export function advanceRelease(tasks: readonly Task[], context: HeldUpdateContex
   if (release === undefined) return setStatus(service, finishRelease(service));
   if (hold.phase === "release_failed") return noActions;
   const task = tasks.find(({ id }) => id === hold.releaseTaskId);
-  if (task?.status.state === "complete") return setStatus(service, finishRelease(service));
+  if (task?.status.state === "complete" || hold.hasSucceeded === true) return awaitLaterReleases(context);
   if (task === undefined && hold.releaseTaskId !== undefined)
     return fail(service, "may have run: its task was deleted");
   if (task === undefined || (task.neverStarted === true && !exitedOnItsOwn(task))) return prepareTask(release, context);
   return task.desiredState === "ready" ? startWhenPrepared(task, context) : awaitResult(task, context);
+}
+
+function awaitLaterReleases({ service, view }: HeldUpdateContext): ReconcileResult {
+  const name = findLaterRelease(service, view);
+  if (name === undefined) return setStatus(service, finishRelease(service));
+  const message = `the release command has succeeded, and the update is waiting for the release command of ${name}`;
+  const hold = { ...service.updateStatus.hold, phase: "release_pending", hasSucceeded: true } as const;
+  return setStatus(service, { ...service.updateStatus, message, hold });
 }
 
 function prepareTask(release: ReleaseCommand, { service, view, now }: HeldUpdateContext): ReconcileResult {

@@ -14,7 +14,7 @@ export function generateStackOperations(random: Random): readonly string[] {
   const deploy = (): string => {
     version += 1;
     const options = [
-      ...flags(0.4, "atomic", "prune", "extra", "revert"),
+      ...flags(0.4, "atomic", "prune", "extra", "seed", "revert"),
       ...flags(0.12, "bind", "broken", "invalid", "canary"),
     ];
     return ["stack", user(), "deploy", version, ...options].join(" ");

@@ -43,7 +43,7 @@ class StackSimulation {
   readonly cluster: ClusterSimulation;
   readonly #reached: Set<string>;
   readonly #expected = new Map<number, Expectation>();
-  /** The task that has run the release command of each version. */
+  /** The task that has run the release command of each service and version. */
   readonly #releases = new Map<string, string>();
   /** The revisions that have succeeded, including those that the history has dropped. */
   readonly #successes = new Set<number>();
@@ -162,10 +162,10 @@ class StackSimulation {
     }
   }
 
-  #checkRelease({ id, spec }: Task): void {
-    const { Image } = spec.ContainerSpec;
-    assertInvariant((this.#releases.get(Image) ?? id) === id, `the release command of ${Image} ran twice`);
-    this.#releases.set(Image, id);
+  #checkRelease({ id, serviceName, spec }: Task): void {
+    const key = `${serviceName} for ${spec.ContainerSpec.Image}`;
+    assertInvariant((this.#releases.get(key) ?? id) === id, `the release command of ${key} ran twice`);
+    this.#releases.set(key, id);
   }
 
   #checkDeployerStep(changes: readonly Change[]): void {
@@ -191,6 +191,6 @@ function createFile(user: string, version: string, flags: readonly string[]): St
     db: `image=db:${Math.floor(Number(version) / 3)} volume=shop_data:/data`,
     web: `${app} after=db replicas=2 ${release} ${when("canary", "skein.canary=1")}`,
     worker: `${app} ${when("bind", "bind")} ${when("invalid", "network=missing")}`,
-    ...(flags.includes("extra") && { extra: `${app} global` }),
+    ...(flags.includes("extra") && { extra: `${app} global ${when("seed", "skein.release.command=seed")}` }),
   };
 }

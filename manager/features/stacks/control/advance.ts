@@ -4,9 +4,10 @@ import { describeIsolatedService } from "../../../../model/node/isolation.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
-import { decide, type Ending, hasJobFailed } from "../decide.ts";
+import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
 import { evaluateHealth, type Health } from "../health.ts";
 import { type Deploy, findLastSuccess, findStackService, getDeploy } from "../history.ts";
+import { hasNewerVersion } from "../interference.ts";
 import { admit, countBytes } from "./admit.ts";
 import { hasFreedPorts } from "./freed-ports.ts";
 import { type Actor, attempt, toActor } from "./request.ts";
@@ -106,6 +107,13 @@ export function endRevision(draft: Draft, deploy: Deploy, { state, error, failur
   };
   putRevision(draft, stack, revision);
   if (state === "cancelled") return;
+  // These revisions must not become the rollback target.
+  for (const earlier of listSuccessesWithFailedSpec(draft, { ...deploy, revision }, context.now))
+    putRevision(draft, stack, {
+      ...earlier.revision,
+      state,
+      error: `see revision ${revision.number}: ${revision.error}`,
+    });
   const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
   const { removed, warnings } = removeObjects(draft, unused, actor);
   const laterWarnings = [
@@ -132,9 +140,14 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
 }
 
 /** Starts the rollback of a failed atomic deploy, with the permissions of its author. Returns warnings. */
-function rollBack(draft: Draft, { stack, revision }: Deploy, actor: Actor): readonly string[] {
-  const to = findLastSuccess(draft, stack)?.revision.number;
-  if (to === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
+function rollBack(draft: Draft, deploy: Deploy, actor: Actor): readonly string[] {
+  const { stack, revision } = deploy;
+  const target = findLastSuccess(draft, stack);
+  if (target === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
+  const [to, { failure }] = [target.revision.number, revision];
+  // The other client's update is newer than this revision, and may be the fix for it.
+  if (failure?.Cause === "modified" && hasNewerVersion(draft, deploy, failure.Service))
+    return [`stack ${stack} was not rolled back, because that would undo the newer update of ${failure.Service}`];
   const nested = createDraft(draft);
   const request = { id: stack, to, isAutomatic: true, message: `revision ${revision.number} failed` };
   const result = attempt(() => admit(nested, proposeRollback(nested, request, actor), actor));

@@ -11,7 +11,8 @@ import { isUnpinnedFormOf } from "../../../../model/service/canonical-spec.ts";
 import { type ConfiguredService, isJob, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
-import { type DeployStep, orderDeploy } from "../../../../model/stack/order.ts";
+import { type DeployOrder, orderDeploy } from "../../../../model/stack/order.ts";
+import { requireUnusedForAuth } from "../../../../model/stack/pruned-auth.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
 import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
@@ -19,7 +20,7 @@ import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { mapNetworks } from "../recorded-spec.ts";
 import { resolveFiles, storeFiles } from "./files.ts";
-import { requireAuthServices, requireUnusedForAuth } from "./forward-auth.ts";
+import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
 import { applyStep } from "./steps.ts";
@@ -40,7 +41,7 @@ export interface CheckedService {
   readonly change: StackObjectChange;
 }
 
-export interface CheckResult {
+export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"> {
   /** Holds the new networks, secrets and configs. */
   readonly objects: Draft;
   /** Holds the effect of all steps, on top of `objects`. */
@@ -49,7 +50,6 @@ export interface CheckResult {
   readonly reservations: readonly ServiceSpec[];
   /** The services that are neither deployed nor removed. */
   readonly others: readonly ConfiguredService[];
-  readonly steps: readonly DeployStep[];
   readonly changes: readonly StackObjectChange[];
   readonly warnings: readonly string[];
 }
@@ -74,7 +74,8 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   const [specs, existing] = [requested.map(({ spec }) => spec), listServices(draft, stack)];
   const handledNames = new Set([...specs.map(({ Name }) => Name), ...pruned]);
   const others = existing.filter(({ spec }) => !handledNames.has(spec.Name) && !isReservation(spec));
-  requireUnusedForAuth(draft, stack, specs, pruned);
+  const routed = draft.find("service", "trait", "routed").map(({ spec }) => spec);
+  requireUnusedForAuth({ stack, specs, pruned }, routed);
   const order = orderDeploy({ stack, services: requested, existing: existing.map(({ spec }) => spec), pruned });
   const reservations = order.reservations.map(parseServiceSpec);
   const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
@@ -106,6 +107,7 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
     reservations,
     others,
     steps: order.steps,
+    laterReleases: order.laterReleases,
     changes,
     warnings: [...new Set(warnings)],
   };

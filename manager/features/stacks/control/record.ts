@@ -69,10 +69,15 @@ export class PlanRecorder {
     );
     const registryAuths = listAuths(checked.services.map(({ requested }) => requested));
     return {
-      services: checked.services.map((service) => ({
-        ...this.#recordService(service, registryAuths),
-        ...((service.before === undefined || ownedNames.has(service.after.spec.Name)) && { isOwned: true }),
-      })),
+      services: checked.services.map((service) => {
+        const { Name } = service.after.spec;
+        const laterReleases = checked.laterReleases.get(Name);
+        return {
+          ...this.#recordService(service, registryAuths),
+          ...(laterReleases && { laterReleases }),
+          ...((service.before === undefined || ownedNames.has(Name)) && { isOwned: true }),
+        };
+      }),
       others: checked.others.map(({ spec: { Name: name } }): OtherService => {
         const entry = known.get(name);
         return entry ? omit(entry, ["auth", "before"]) : { name, ...(ownedNames.has(name) && { isOwned: true }) };

@@ -6,16 +6,19 @@ import { getIngressSecretNames } from "../../../../model/http/ingress.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
-import { getPlanId, type StackPlan, type StackRevision } from "../../../../model/stack/stack.ts";
+import type { StackPlan, StackRevision } from "../../../../model/stack/stack.ts";
 import { isTerminal } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { countJsonBytes } from "../../../store/entry-size.ts";
 import { referenceKey } from "../../../store/index.ts";
-import { getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
+import { type Deploy, getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
 import { fileKinds, groupVersions, listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
 
 const revisionsMax = 10;
+/** For the plans and specs of one stack, which every manager holds in memory and in each snapshot. */
+const historyBytesMax = 8 * 1024 * 1024;
 
 /** Adds a revision, or replaces the revision with the same number. */
 export function putRevision(draft: Draft, stack: string, revision: StackRevision): void {
@@ -27,15 +30,31 @@ export function putRevision(draft: Draft, stack: string, revision: StackRevision
   });
 }
 
-/** Drops the oldest revisions, except for the last two successes: the newer success can still turn into a failure. */
+/**
+ * Drops the oldest revisions that exceed the limits. The last revision always stays, and so do the last two successes,
+ * because the newer success can still turn into a failure.
+ */
 export function trimHistory(draft: Draft, stack: string): void {
-  const row = requireRow(draft, "stack", stack);
-  const kept = row.revisions.filter(({ state }) => state === "succeeded").slice(-2);
-  const surplus = Math.max(0, row.revisions.length - revisionsMax);
-  const dropped = row.revisions.filter((revision) => !kept.includes(revision)).slice(0, surplus);
-  for (const { number } of dropped) draft.drop("stackPlan", getPlanId(stack, number));
-  draft.put("stack", { ...row, revisions: row.revisions.filter((revision) => !dropped.includes(revision)) });
+  const deploys = listDeploys(draft, stack);
+  const required = [...deploys.slice(-1), ...deploys.filter(hasSucceeded).slice(-2)];
+  let kept = deploys;
+  for (const oldest of deploys.filter((deploy) => !required.includes(deploy))) {
+    if (kept.length <= revisionsMax && countHistoryBytes(draft, kept) <= historyBytesMax) break;
+    kept = kept.filter((deploy) => deploy !== oldest);
+    draft.drop("stackPlan", oldest.plan.id);
+  }
+  draft.put("stack", { ...requireRow(draft, "stack", stack), revisions: kept.map(({ revision }) => revision) });
   dropUnusedSpecs(draft, stack);
+}
+
+function countHistoryBytes(draft: Draft, deploys: readonly Deploy[]): number {
+  const rows = [...deploys.map(({ plan }) => plan), ...[...listSpecIds(deploys)].map((id) => draft.stackSpec(id))];
+  return rows.reduce((sum, row) => sum + countJsonBytes(row), 0);
+}
+
+function listSpecIds(deploys: readonly Deploy[]): ReadonlySet<string> {
+  const entries = deploys.flatMap(({ plan }) => [...listRecordedServices(plan), ...plan.reservations]);
+  return new Set(entries.map(({ specId }) => specId));
 }
 
 export function forgetStack(draft: Draft, stack: string): void {
@@ -45,11 +64,7 @@ export function forgetStack(draft: Draft, stack: string): void {
 }
 
 function dropUnusedSpecs(draft: Draft, stack: string): void {
-  const entries = listDeploys(draft, stack).flatMap(({ plan }) => [
-    ...listRecordedServices(plan),
-    ...plan.reservations,
-  ]);
-  const usedIds = new Set(entries.map(({ specId }) => specId));
+  const usedIds = listSpecIds(listDeploys(draft, stack));
   for (const { id } of [...draft.find("stackSpec", "stack", stack)]) if (!usedIds.has(id)) draft.drop("stackSpec", id);
 }
 

@@ -9,6 +9,8 @@ import { type Controller, createFailingJob, type Job, type LeaderPort } from "..
 import { decide } from "../decide.ts";
 import { evaluateHealth, type Health } from "../health.ts";
 
+const clockJumpMs = 5_000;
+
 /** Submits `advanceStack` whenever a stack has a step that is due. */
 export function createStackController(port: LeaderPort): Controller {
   // Without this cache, each status report would cause a read of all tasks of the stack.
@@ -32,6 +34,21 @@ export function createStackController(port: LeaderPort): Controller {
   });
   port.signal.addEventListener("abort", stopListening);
 
+  // A revision makes no progress without a leader, and the nodes have yet to report what happened in the meantime.
+  const interrupted = new Set<string>();
+  let clockOffset = Number.POSITIVE_INFINITY;
+  const detectInterruption = (now: number): void => {
+    const offset = now - port.clock.monotonic();
+    if (Math.abs(offset - clockOffset) > clockJumpMs)
+      for (const { id, revisions } of port.view().all("stack"))
+        if (revisions.at(-1)?.state === "deploying") interrupted.add(id);
+    clockOffset = offset;
+  };
+  const restartTimeout = async (id: string, signal: AbortSignal): Promise<void> => {
+    await port.submit({ kind: "restartStackTimeout", id }, signal);
+    interrupted.delete(id);
+  };
+
   return {
     name: "stacks",
     watches: (change, before) => {
@@ -42,11 +59,13 @@ export function createStackController(port: LeaderPort): Controller {
     plan: ({ view }) => {
       const [jobs, now]: [Job[], number] = [[], port.getPlanningTime()];
       let wakeAt = never;
+      detectInterruption(now);
       for (const stack of view.all("stack")) {
         const job = { key: stack.id, failure: "failed to update a stack; retrying", logFields: { stack: stack.id } };
         try {
           const decision = decide(stack, { view, now, getHealth });
-          if (decision.kind === "wait") wakeAt = Math.min(wakeAt, decision.wakeAt);
+          if (interrupted.has(stack.id)) jobs.push({ ...job, run: (signal) => restartTimeout(stack.id, signal) });
+          else if (decision.kind === "wait") wakeAt = Math.min(wakeAt, decision.wakeAt);
           else jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
         } catch (error) {
           jobs.push(createFailingJob(job, error));

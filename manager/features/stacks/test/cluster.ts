@@ -19,7 +19,8 @@ import { enableStackRevisions, StackClient, type StackFile } from "./client.ts";
 
 /**
  * Runs the stack controller on one node in virtual time. An image's tag sets the behavior of its containers: `bad` exits,
- * `late` exits after 20 s, `missing` is rejected, and `hang` never starts. Jobs and release commands take 10 s.
+ * `late` exits after 20 s, `missing` is rejected, and `hang` never starts. Jobs and release commands take 10 s, and
+ * the command `false` fails.
  */
 export class StackCluster {
   readonly world = new TestLeader();
@@ -85,8 +86,9 @@ export class StackCluster {
     assert(this.#leader.logs.length === 0, JSON.stringify(this.#leader.logs));
   }
 
-  changeLeader(): void {
+  changeLeader(outageMs = 0): void {
     this.#leader.stop();
+    this.world.now += outageMs;
     this.world.changeLeader();
     this.#leader = this.#elect();
   }
@@ -116,7 +118,8 @@ export class StackCluster {
   }
 
   #getNextState(task: Task): TaskState {
-    const tag = task.spec.ContainerSpec.Image.split(":")[1];
+    const { Image, Args = [] } = task.spec.ContainerSpec;
+    const tag = Args.includes("false") ? "bad" : Image.split(":")[1];
     const uptimeMs = this.world.now - (task.status.runningAt ?? this.world.now);
     if (!isDesiredAlive(task)) return "shutdown";
     if (task.desiredState === "ready") return "ready";
