@@ -31,7 +31,7 @@ import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
-import { findRecoveryHint } from "../volume/recovery.ts";
+import { describeStandbyOf, findRecoveryHint } from "../volume/recovery.ts";
 import { findReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
@@ -61,7 +61,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start with an empty volume";
-    throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
+    const standby = describeStandbyOf(draft, name, (id) => id === node.id);
+    throw precondition(standby ?? `volume ${name} has no data on ${hostname}: ${fix}`);
   }
   // Do not abandon a copy if the service that mounts it has constraints that exclude the chosen node.
   const isExcludedFromNode = (task: Task): boolean => {

@@ -1,13 +1,15 @@
 import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { backupLabel } from "../../model/labels/features/backups.ts";
+import { getNodeName } from "../../model/node/description.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { getOldCopy, getReservation, mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import { listStandbyCopies, listUnownedStandbys } from "../../model/volume/standby.ts";
+import { getOldCopy, getReservation, getStandbyState, mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { findService, listStandbyCopies, listUnownedStandbys } from "../../model/volume/standby.ts";
 import {
   findLatestVolumeNode,
   followsVolumes,
@@ -159,4 +161,19 @@ function listUnownedRecoveries(view: View, { names, labels, serviceName, slot }:
 
 function formatFailoverHint(serviceName: string, flags: string): string {
   return `switch to the standby copy with "skein service failover ${serviceName}${flags}"`;
+}
+
+/** Names the newest standby copy of a volume, for an admin's command that cannot use it. `isOn` selects the nodes. */
+export function describeStandbyOf(
+  view: View,
+  name: string,
+  isOn: (nodeId: NodeId) => boolean = () => true,
+): string | undefined {
+  const standby = listStandbyCopies(view).find(({ volumes, to }) => volumes.includes(name) && isOn(to));
+  if (standby === undefined) return undefined;
+  const service = findService(view, standby);
+  // Without --copy, a failover loses nothing if the source is available.
+  const selection = getStandbyState(standby) === "standby" ? "" : ` --copy ${standby.id}`;
+  const hint = formatFailoverHint(service?.spec.Name ?? "SERVICE", formatSlotFlag(service, standby.slot) + selection);
+  return `${getNodeName(view, standby.to)} has a standby copy of volume ${name} from ${new Date(standby.capturedAt).toISOString()}: ${hint}`;
 }

@@ -6,7 +6,10 @@ import { serviceSpec } from "../plan/scenario/spec.ts";
 
 function setUp(options = "replicas=1") {
   const cluster = createCluster();
-  const { id } = cluster.run({ kind: "createService", spec: serviceSpec("web", `volume=data:/data:ro ${options}`.split(" ")) });
+  const { id } = cluster.run({
+    kind: "createService",
+    spec: serviceSpec("web", `volume=data:/data:ro ${options}`.split(" ")),
+  });
   cluster.settle();
   const listTasks = () =>
     cluster.state

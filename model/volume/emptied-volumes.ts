@@ -6,8 +6,10 @@ import { lastCopyRetentionMs, type Standby } from "./standby.ts";
  * of several volumes becomes empty, but the standby copy that has the volume's files is kept.
  */
 
-/** The files in these directories, such as sockets, last only as long as a process. */
-const runtimeDirectory = /^(\/var)?\/(run|tmp)(\/|$)/;
+/** Whether the files at this container path, such as sockets, last only as long as a process. */
+export function isRuntimeDirectory(path: string): boolean {
+  return /^(\/var)?\/run(\/|$)|^\/tmp\/?$/.test(path);
+}
 
 /** Returns the volumes whose files in the standby copy must be kept if the source's volume becomes empty. */
 export function listProtectedVolumes(
@@ -20,6 +22,6 @@ export function listProtectedVolumes(
   const isSpool = (name: string): boolean =>
     Object.hasOwn(emptyAt, name) && now - (emptyAt[name] ?? 0) < lastCopyRetentionMs;
   return mounts
-    .filter(({ name, path }) => filledVolumes.includes(name) && !runtimeDirectory.test(path) && !isSpool(name))
+    .filter(({ name, path }) => filledVolumes.includes(name) && !isRuntimeDirectory(path) && !isSpool(name))
     .map(({ name }) => name);
 }

@@ -26,6 +26,12 @@ describe("a dump of a service with several volumes", () => {
     expect(simulation.settle().getRun(id).previousVolumes).toEqual([`data.before-${id}`]);
   });
 
+  test("needs no setting if the other volume is for sockets", () => {
+    const simulation = withBackup(...dump, "volume=data:/data", "volume+=socket:/var/run/postgresql");
+    const id = simulation.restore("restoreService", "w1");
+    expect(simulation.settle().getRun(id).previousVolumes).toEqual([`data.before-${id}`]);
+  });
+
   test("is recovered on another node without that setting, because no volume there has data", () => {
     const simulation = withBackup(...dump);
     simulation.setStatus("w1", "down");

@@ -7,13 +7,13 @@ import type { View } from "../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
-import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getOldCopy, getReservation, isOutdatedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { isRuntimeDirectory } from "../../../model/volume/emptied-volumes.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -30,7 +30,7 @@ import { isAwaitingFirstReplicas } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
 import { findReplacements, findReplicaCopies } from "../../volume/replica-copies.ts";
-import { isSidecar } from "../../volume/sidecars.ts";
+import { isSidecar, listWritableSources } from "../../volume/sidecars.ts";
 import { listSlots } from "../../volume/slot-data.ts";
 
 /*
@@ -116,7 +116,7 @@ export function planRestoreJob(
           `volume ${name} is shared and was already recovered on this node, so it keeps its current data: to replace that data, run "skein backup restore" afterwards`,
       ),
       ...newVolumes
-        .filter((volume) => !isRestored(volume))
+        .filter((volume) => !isRestored(volume) && !isRuntimeDirectory(volume.path))
         .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
       ...unusedParts.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
     ],
@@ -171,20 +171,17 @@ export function isDump({ parts }: StoredBackup): boolean {
  */
 export function findDumpSources(spec: ServiceSpec): readonly string[] | undefined {
   if (backupLabel.volumes in spec.Labels) return getBackupPolicy(spec)?.sources;
-  const sources = listWritableSources(spec);
-  return sources.length === 1 ? sources : undefined;
+  const sources = listWritableSources(spec.TaskTemplate);
+  const { Mounts = [] } = spec.TaskTemplate.ContainerSpec;
+  const durable = sources.filter((source) =>
+    Mounts.some(({ Source, Target = "" }) => Source === source && !isRuntimeDirectory(Target)),
+  );
+  return [sources, durable].find(({ length }) => length === 1);
 }
 
 export function describeAmbiguousDump(spec: ServiceSpec): string {
   const fix = `run "skein service update --label-add ${backupLabel.volumes}=VOLUME ${spec.Name}", and add the setting to the compose file`;
-  return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${listWritableSources(spec).join(" or ")}): ${fix}`;
-}
-
-function listWritableSources({ TaskTemplate }: ServiceSpec): readonly string[] {
-  const { Mounts = [] } = TaskTemplate.ContainerSpec;
-  return getNodeVolumeSources(TaskTemplate).filter((source) =>
-    Mounts.some(({ Source, ReadOnly }) => Source === source && ReadOnly !== true),
-  );
+  return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${listWritableSources(spec.TaskTemplate).join(" or ")}): ${fix}`;
 }
 
 /**

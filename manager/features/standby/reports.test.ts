@@ -150,3 +150,13 @@ test("keeps the task stopped and on its node until a failed switch in place is u
   cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "reverted", hasCopy: true } });
   expect(listNodes()).toEqual(["w2"]);
 });
+
+test.each([
+  { kind: "forgetVolume", nodeId: "w1" },
+  { kind: "useVolume", nodeId: "m1", allowEmpty: true },
+])("names the failover before $kind starts over with an empty volume", (change) => {
+  const { cluster } = setUp();
+  cluster.setStatus("w1", "down");
+  const { warnings } = cluster.run({ kind: "previewCopyChange", change: { ...change, name: "data" } });
+  expect(warnings.join()).toContain('"skein service failover db" instead');
+});

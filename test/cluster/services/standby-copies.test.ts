@@ -45,6 +45,10 @@ describe.runIf(hasMountNamespaces)("standby copies that nodes report", () => {
     );
   });
 
+  test.each(["use", "rm", "forget"])("names the failover when volume %s is given a standby copy", async (action) => {
+    expect((await cli("m1", `volume ${action} db_data --node w2`)).stderr).toContain('"skein service failover db"');
+  });
+
   test("names the services that a node failover leaves behind", async () => {
     const { stderr } = await cli("m1", "node failover --dry-run w1");
     expect(stderr.match(/\w+ stays on w1/g)).toEqual(["plain stays on w1"]);

@@ -1,8 +1,9 @@
-import { SkeinError } from "../../../../base/error.ts";
+import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
@@ -19,7 +20,7 @@ import {
 } from "../../../../model/volume/copy-state.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
-import { findRecoveryHint } from "../../../volume/recovery.ts";
+import { describeStandbyOf, findRecoveryHint } from "../../../volume/recovery.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { formatRfc3339 } from "../../convert/meta.ts";
@@ -79,11 +80,15 @@ export function parseForgetVolume({ params, query }: Call, manager: ReadBackend)
   const lostCopies = found.filter(
     (copy) => mayHoldLocalData(copy) && getAvailability(manager.view(), copy) !== "available",
   );
-  return requireSingleCopy(lostCopies.length > 0 ? lostCopies : found, name, node);
+  return requireSingleCopy(manager.view(), lostCopies.length > 0 ? lostCopies : found, name, node);
 }
 
-function requireSingleCopy([copy, other]: readonly Volume[], name: string, node: string): CopyReference {
-  if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
+function requireSingleCopy(view: View, [copy, other]: readonly Volume[], name: string, node: string): CopyReference {
+  if (copy === undefined) {
+    const standby = describeStandbyOf(view, name, (id) => id.startsWith(node) || getNodeName(view, id) === node);
+    if (standby !== undefined) throw precondition(`${standby}, or delete it by removing the label skein.standby`);
+    throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
+  }
   if (other !== undefined) {
     const reason = `several nodes named ${node} have volume ${name}: use a node id from "skein volume inspect ${name}"`;
     throw new SkeinError("BAD_REQUEST", { reason });
@@ -94,7 +99,12 @@ function requireSingleCopy([copy, other]: readonly Volume[], name: string, node:
 /** Unlike `parseForgetVolume`, prefers the node that has the hostname now. */
 export function parseExistingCopy({ params, query }: Call, manager: ReadBackend): CopyReference {
   const [name, node] = [params["id"] ?? "", requireNode(query)];
-  return requireSingleCopy(filterCopiesOnCurrentNode(manager.view(), requireCopies(manager, name), node), name, node);
+  return requireSingleCopy(
+    manager.view(),
+    filterCopiesOnCurrentNode(manager.view(), requireCopies(manager, name), node),
+    name,
+    node,
+  );
 }
 
 function requireNode(query: URLSearchParams): string {

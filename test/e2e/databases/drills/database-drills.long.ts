@@ -80,17 +80,6 @@ test.concurrent.for(databases)(
       expect(await drill.run(`backup verify ${service}`)).toContain("was verified");
       await drill.waitForStandby("the first standby copy", ({ Copy }) => Copy !== undefined);
 
-      // The restore of a dump would repeat the verification, which takes two more health check intervals.
-      await docker(
-        "m1",
-        "service",
-        "update",
-        "-d",
-        "--no-resolve-image",
-        "--label-rm",
-        "skein.backup.verify-command",
-        service,
-      );
       const restoreStart = Date.now();
       await drill.run(`backup restore ${service}`);
       const restoreEnd = Date.now();

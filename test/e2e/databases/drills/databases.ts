@@ -10,8 +10,6 @@ export interface Database extends DrillImage {
   readonly healthCheck: string;
   readonly url: string;
   readonly backup: Readonly<Record<string, string>>;
-  /** Matches a warning that is true for this set-up. */
-  readonly expectedWarning?: RegExp;
 }
 
 const python = ["/usr/bin/python3", "/usr/lib/python3.*/**"];
@@ -51,12 +49,10 @@ export const databases: readonly Database[] = [
     healthCheck: "pg_isready -h 127.0.0.1",
     url: "postgresql://postgres@db/postgres",
     backup: {
-      volumes: "data",
       command: "pg_dump -U postgres postgres",
       "restore-command": "psql -U postgres -q -v ON_ERROR_STOP=1 postgres",
       "verify-command": "psql -U postgres -Atc 'select count(*) > 0 from orders' | grep t",
     },
-    expectedWarning: /volume postgres_socket is not in the backup/,
   },
   {
     name: "mariadb",

@@ -61,15 +61,13 @@ export class Drill {
     await this.run(`stack deploy --resolve-image never -c ${directory}/${name}.yml ${name}`);
   }
 
-  /** Runs a `skein` command, with a time limit because the other drills wait for this drill. Fails after a false warning. */
+  /** Runs a `skein` command, with a time limit because the other drills wait for this drill. Fails after any warning. */
   async run(line: string): Promise<string> {
     const { code, stdout, stderr } = await lab.exec("m1", ["timeout", "5m", "skein", ...line.split(" ")]);
     const output = stdout + stderr;
     console.log(`${Math.round((Date.now() - this.#createdAt) / 1_000)} s: skein ${line}\n${output}`);
     this.#expect(code, `${line}: ${output}`).toBe(0);
-    const warnings = output
-      .split("\n")
-      .filter((text) => /warning/i.test(text) && !this.#database.expectedWarning?.test(text));
+    const warnings = output.split("\n").filter((text) => /warning/i.test(text));
     this.#expect.soft(warnings, line).toEqual([]);
     return stdout;
   }
