@@ -26,8 +26,8 @@ export const history = command({
   usage: "stack history [OPTIONS] STACK",
   summary: "List the revisions of a stack",
   about:
-    "List a stack's deploys and rollbacks, newest first, with the time, author, result and changed services. An unchanged deploy creates no revision, " +
-    "and neither do 'docker stack deploy' and changes to single services.",
+    "List a stack's deploys and rollbacks, newest first, with the time, author, result and changed services. An unchanged deploy creates no revision. " +
+    "The next deploy records changes by 'docker stack deploy' or 'service update' as an import.",
   examples: [
     ["skein stack history shop", "List all stored revisions"],
     ["skein stack history --format '{{.Revision}} {{.State}} {{.Message}}' shop", "Show the result of each revision"],

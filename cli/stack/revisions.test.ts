@@ -113,7 +113,7 @@ test("lists the revision of each service after a failure", async () => {
   expect(exitCode).toBe(1);
   expect(stderr).toContain("revision 2 of stack shop failed: service shop_api did not converge");
   expect(stderr).toMatch(
-    /shop_api: revision 2\n.*shop_web: revision 1\nTo restore revision 1, run: skein stack rollback shop\n$/s,
+    /shop_api: revision 2\n.*shop_web: revision 1\nTo restore revision 1, run: skein stack rollback --to 1 shop\n$/s,
   );
 });
 
@@ -135,6 +135,23 @@ test("waits for the rollback of a failed --atomic deploy, and exits with code 1"
   });
   expect(getImages()).toBe("api:1,web:1");
   expect(await readHistory()).toEqual(["3/rollback to 1/succeeded", "2/deploy/failed", "1/deploy/succeeded"]);
+});
+
+test("prints a command that ends the hanging release command of an earlier revision", async () => {
+  await deploy(1);
+  cluster.pauseTasks();
+  write(1, { image: "web:2", "x-skein": { release: { command: "migrate" } } });
+  await run("stack deploy --resolve-image=never -d shop");
+  const task = [...cluster.world.state.tasks()].find(({ release }) => release !== undefined);
+  for (const state of ["ready", "running"] as const) {
+    const reports = [{ taskId: task.id, state, timestamp: cluster.world.now, message: state }];
+    cluster.world.observe({ kind: "reports", nodeId: task.nodeId, reports });
+  }
+  const { stdout } = await deploy(3, "", { interruptAt: "--cancel" });
+  expect(await run(/run: skein (.*)/.exec(stdout)?.[1] ?? "")).toMatchObject({ exitCode: 0 });
+  expect(cluster.world.state.task(task.id)?.desiredState).toBe("shutdown");
+  cluster.runTasks();
+  expect(getImages()).toBe("api:3,web:3");
 });
 
 test("stops watching the rollback of an --atomic deploy after --timeout, and the rollback continues", async () => {

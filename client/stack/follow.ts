@@ -130,5 +130,6 @@ async function reportFailure(
   printServiceRevisions(terminal, revision);
   if (revision.State !== "failed" || revision.Kind === "rollback") return;
   const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
-  if (target !== undefined) terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback ${stack}\n`);
+  if (target !== undefined)
+    terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback --to ${target.Number} ${stack}\n`);
 }

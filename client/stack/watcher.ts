@@ -88,7 +88,9 @@ export class RevisionWatcher {
     if ((revision.SupersededBy ?? revision.RolledBackBy) === undefined) await this.#pollTasks(revision, timeoutMs);
     const { views } = this;
     const hasStarted = revision.Services.some(({ State }) => State === "updating" || State === "monitoring");
-    const waiting = revision.WaitingFor === undefined || hasStarted ? [] : [`Waiting for ${revision.WaitingFor}`];
+    // One sentence per line, because a terminal would truncate a command at the end of a long line.
+    const waiting =
+      revision.WaitingFor === undefined || hasStarted ? [] : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
     const updating = revision.Services.filter(({ State }) => State === "updating");
     return {
       minDelayMs: Math.min(maxDelayMs, delayPerServiceMs * updating.length),

@@ -104,7 +104,7 @@ export type StackRevisionState =
 
 export interface StackRevisionSummary {
   readonly Number: number;
-  /** `import` records the services as they were before the stack's first recorded deploy. */
+  /** `import` records the changes that other commands have made before a deploy. */
   readonly Kind: "deploy" | "rollback" | "import";
   readonly State: StackRevisionState;
   readonly CreatedAt: string;

@@ -21,7 +21,7 @@ export const run = command({
     ["skein service run shop_db pg_dump -h db -U postgres shop > shop.sql", "Save a database dump"],
   ],
   flags: {
-    cancel: boolFlag("Stop the one-off task whose ID is given instead of SERVICE"),
+    cancel: boolFlag("Stop the one-off or release task whose ID is given instead of SERVICE"),
     detach: boolFlag("Run in the background, keep the logs, and print the task ID", "d"),
     entrypoint: stringFlag("Overwrite the entrypoint of the service"),
     env: stringListFlag("Set environment variables", { short: "e" }),

@@ -1,5 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
@@ -132,10 +133,19 @@ function awaitSafePoint(deploy: Deploy, { view, now }: DecisionInput, written: r
     const blocker = getBlocker(findConflict(view, operations, { kind: "deploy" }));
     if (blocker === undefined) continue;
     const wakeAt = plan.timeoutMs === undefined ? never : getDeadline(deploy, []);
-    if (now < wakeAt) return { kind: "wait", wakeAt, reason: `${blocker.name} of ${name}` };
-    return toFailure(name, { cause: "timeout", message: `timed out while ${blocker.name} was still running` });
+    const reason = `${blocker.name} of ${name}${blocker.kind === "release" ? describeEarlierRelease(view, service) : ""}`;
+    if (now < wakeAt) return { kind: "wait", wakeAt, reason };
+    return toFailure(name, { cause: "timeout", message: `timed out waiting for ${reason}` });
   }
   return { kind: "proceed" };
+}
+
+function describeEarlierRelease(view: View, { id }: ConfiguredService): string {
+  const task = [...view.tasksOfService(id)].find(
+    ({ release, run, desiredState }) => release !== undefined && run === undefined && desiredState === "complete",
+  );
+  if (task?.release === undefined) return "";
+  return ` from an earlier update (limit: ${formatWaitTime(task.release.timeoutMs)}). To stop it, run: skein service run --cancel ${task.id}`;
 }
 
 /** Returns the health of a written service, as it counts for this revision. */

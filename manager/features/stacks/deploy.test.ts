@@ -293,7 +293,9 @@ describe("concurrency", () => {
     await cluster.admin.deploy({ db: "image=db:2", ...migrating(2) });
     await cluster.wait(5);
     expect(cluster.runningImages).toContain("db:1");
-    expect((await cluster.admin.inspect(3)).WaitingFor).toBe("the release command of shop_web");
+    expect((await cluster.admin.inspect(3)).WaitingFor).toMatch(
+      /^the release command of shop_web from an earlier update/,
+    );
     await cluster.finish();
     expect([cluster.commands, cluster.runningImages]).toEqual([
       ["app:1", "app:2"],
@@ -364,6 +366,13 @@ describe("unchanged deploy", () => {
     const { index } = cluster.world.state;
     expect(await cluster.deploy(migrating(1))).toMatchObject({ Unchanged: true });
     expect(cluster.world.state.index).toBe(index);
+  });
+
+  test("creates no revision when the file has caught up with a manual change", async () => {
+    await cluster.deploy({ web: "" });
+    cluster.updateService("web", "image=web:2");
+    await cluster.wait(10);
+    expect(await cluster.deploy({ web: "image=web:2" })).toMatchObject({ Unchanged: true });
   });
 
   test("keeps the platforms of the digest, and stores new registry credentials", async () => {

@@ -40,11 +40,12 @@ export function hasSucceeded({ revision }: Deploy): boolean {
   return revision.state === "succeeded";
 }
 
-/** After a failure, this is the last success. Otherwise, it is the last success with other specs. */
+/** After a failure or its automatic rollback, this is the last success. Otherwise, it is the last success with other specs. */
 export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefined {
   const deploys = listDeploys(view, id);
   const last = deploys.at(-1);
   if (last === undefined || !hasSucceeded(last)) return deploys.findLast(hasSucceeded);
+  if (deploys.at(-2)?.revision.rolledBackBy === last.revision.number) return last;
   const current = listRecordedServices(last.plan);
   return deploys.findLast((other) => hasSucceeded(other) && !hasSameSpecs(listRecordedServices(other.plan), current));
 }

@@ -126,6 +126,23 @@ describe("atomic deploy", () => {
     },
   );
 
+  test("returns to the manual changes that had converged before the deploy", async () => {
+    await cluster.deploy({ api: "", db: "", old: "", web: "" });
+    for (const key of ["db", "web"]) cluster.updateService(key, `image=${key}:7`);
+    cluster.updateService("api", "image=api:hang");
+    cluster.world.mustRun({ kind: "removeService", id: cluster.getService("old").id });
+    await cluster.wait(10);
+    const { Warnings } = await cluster.deploy({ api: "", db: "image=db:7", web: "image=web:bad" }, { Atomic: true });
+    expect(Warnings).toEqual([expect.stringContaining("undoes a manual change: service shop_api")]);
+    expect(cluster.runningImages).toEqual(["api:1", "db:7", "web:7"]);
+    expect(await cluster.admin.listRevisions()).toMatchObject([{}, { Kind: "import" }, {}, { RollbackTo: 2 }]);
+  });
+
+  test("is not undone twice by a manual rollback", async () => {
+    for (const tag of [1, 2, "bad"]) await cluster.deploy({ web: `image=web:${tag}` }, { Atomic: true });
+    expect([(await rollBack()).Unchanged, cluster.runningImages]).toEqual([true, ["web:2"]]);
+  });
+
   test("does not undo a manual fix for the stuck revision", async () => {
     await cluster.deploy({ web: "" });
     await cluster.admin.deploy({ web: "image=web:hang" }, { Atomic: true });

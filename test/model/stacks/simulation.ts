@@ -15,11 +15,8 @@ import { isRunning, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
 
-/** What a user has requested. The invariants compare the cluster with this record, and never read the stored plans. */
-interface Expectation {
-  readonly version: string;
-  readonly keys: readonly string[];
-}
+/** The acceptable images and secrets by service name. They come from the users' requests, never from the stored plans. */
+type Expectation = ReadonlyMap<string, readonly string[]>;
 
 /** Runs a history with stack deploys, and returns the violated invariant, if any. */
 export async function findStackViolation(
@@ -77,8 +74,9 @@ class StackSimulation {
       Secrets: [client.toFile("shop_key", version)],
     };
     const number = await this.#request((DryRun) => client.deploy(file, { ...options, DryRun }));
+    const names = Object.keys(file).flatMap((key) => (key === "db" ? [] : [`shop_${key}`]));
     if (number !== undefined)
-      this.#expected.set(number, { version, keys: Object.keys(file).filter((key) => key !== "db") });
+      this.#expected.set(number, new Map(names.map((name) => [name, [`app:${version} ${version}`]])));
   }
 
   /** Checks that the last revision ends, and that the last success can be restored. */
@@ -142,22 +140,35 @@ class StackSimulation {
     if (restored !== undefined) this.#expected.set(number, restored);
     if (state !== "succeeded") this.#successes.delete(number);
     else if (!this.#successes.has(number)) {
+      if (kind === "import") this.#expectImport(number);
+      else this.#checkRunning(number);
       this.#successes.add(number);
-      this.#checkRunning(number);
     }
   }
 
+  /** An import gives each remaining service either its last successful version, or its current version. */
+  #expectImport(number: number): void {
+    const entries = [...(this.#expected.get(Math.max(...this.#successes)) ?? [])].flatMap(([name, versions]) => {
+      const service = this.#state.serviceByName(name);
+      return service
+        ? [[name, [...versions, this.#getVersion(getRequestedService(service).spec.TaskTemplate)]] as const]
+        : [];
+    });
+    this.#expected.set(number, new Map(entries));
+  }
+
+  #getVersion({ ContainerSpec: { Image, Secrets = [] } }: TaskSpec): string {
+    return `${Image} ${atob(this.#state.get("secret", Secrets[0]?.SecretID ?? "")?.spec.Data ?? "")}`;
+  }
+
   #checkRunning(number: number): void {
-    const { version = "", keys = [] } = this.#expected.get(number) ?? {};
-    const hasVersion = ({ ContainerSpec: { Image, Secrets = [] } }: TaskSpec): boolean =>
-      Image === `app:${version}` && this.#state.get("secret", Secrets[0]?.SecretID ?? "")?.spec.Data === btoa(version);
-    assertInvariant(keys.length > 0, `revision ${number} was never requested`);
-    for (const key of keys) {
-      const service = this.#state.serviceByName(`shop_${key}`);
+    assertInvariant(this.#expected.has(number), `revision ${number} was never requested`);
+    for (const [name, versions] of this.#expected.get(number) ?? []) {
+      const service = this.#state.serviceByName(name);
       const tasks = service ? this.#state.tasksOfService(service.id).filter(isRunning).filter(isReplica) : [];
       assertInvariant(
-        tasks.length > 0 && tasks.every(({ spec }) => hasVersion(spec)),
-        `revision ${number} has succeeded, but ${key} does not run version ${version}`,
+        tasks.length > 0 && tasks.every(({ spec }) => versions.includes(this.#getVersion(spec))),
+        `revision ${number} has succeeded, but ${name} does not run ${versions.join(" or ")}`,
       );
     }
   }

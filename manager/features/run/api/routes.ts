@@ -78,10 +78,13 @@ export async function advanceSession(manager: ManagerBackend, call: Call): Promi
   } satisfies RunStatus);
 }
 
+/** Also finds the task of a release command, so that a user can cancel a command that hangs. */
 export function findRunTask(manager: ReadBackend, { params }: Call): Task {
   const key = params["id"] ?? "";
   const view = manager.view();
   const exactMatch = view.task(asId(key));
-  const rows = (exactMatch === undefined ? [...view.tasks()] : [exactMatch]).filter(({ run }) => run !== undefined);
+  const rows = (exactMatch === undefined ? [...view.tasks()] : [exactMatch]).filter(
+    ({ release }) => release !== undefined,
+  );
   return findByIdOrName(key, { kind: "one-off task", rows, id: ({ id }) => id, name: () => undefined });
 }

@@ -21,6 +21,7 @@ import {
   listServices,
   listWrittenNames,
 } from "../history.ts";
+import { findBaseline } from "../manual-changes.ts";
 import { type CheckResult, checkProposal, type Proposal } from "./check.ts";
 import { type PlanContents, PlanRecorder } from "./record.ts";
 import type { Actor } from "./request.ts";
@@ -76,8 +77,8 @@ function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
   const { id: stack, rollbackTo } = proposal;
   const checked = checkProposal(draft, proposal, actor);
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
-  const needsImport = !hasHistory(draft, stack) && listServices(draft, stack).length > 0;
-  const imported = needsImport ? recorder.recordImport() : undefined;
+  const baseline = rollbackTo === undefined ? findBaseline(draft, stack) : undefined;
+  const imported = baseline?.needsImport === true ? recorder.recordImport(baseline) : undefined;
   const contents = recorder.recordRevision(checked, imported);
   const response = {
     Unchanged: false,
@@ -92,11 +93,12 @@ function hasHistory(draft: Draft, stack: string): boolean {
   return (draft.stack(stack)?.revisions.length ?? 0) > 0;
 }
 
-/** Whether the services are healthy and have the requested specs, and the history already records that as a success. */
-function isDeployed(draft: Draft, { proposal, checked, contents }: Candidate, { context }: Actor): boolean {
+/** Whether the services are healthy and have the requested specs, and these are not the specs of an unsuccessful revision. */
+function isDeployed(draft: Draft, { proposal, checked, contents, imported }: Candidate, { context }: Actor): boolean {
   if (checked.changes.some(({ Effect }) => Effect !== "keep")) return false;
   const success = findLastSuccess(draft, proposal.id);
-  const recordedIds = new Set(success && listRecordedServices(success.plan).map(({ specId }) => specId));
+  const recorded = imported?.services ?? (success && listRecordedServices(success.plan));
+  const recordedIds = new Set(recorded?.map(({ specId }) => specId));
   if (hasHistory(draft, proposal.id) && contents.services.some(({ specId }) => !recordedIds.has(specId))) return false;
   const isHealthy = checked.services.every(({ after }) => {
     const health = evaluateHealth(draft, after);
@@ -172,11 +174,12 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
   const [{ now }, { by, ...permissions }] = [actor.context, actor.author];
   ensureStack(draft, stack, actor);
   for (const row of candidate.newSpecs) draft.put("stackSpec", row);
-  if (candidate.imported !== undefined) storeImport(draft, stack, candidate.imported, actor);
-  const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + 1;
+  const { imported } = candidate;
+  const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + (imported === undefined ? 1 : 2);
   const unfinished = findUnfinishedRevision(draft.stack(stack));
   if (unfinished !== undefined)
     putRevision(draft, stack, { ...unfinished, state: "superseded", supersededBy: number, finishedAt: now });
+  if (imported !== undefined) storeImport(draft, { stack, number: number - 1 }, imported, actor);
   const response = { ...candidate.response, Revision: number, ...(unfinished && { Supersedes: unfinished.number }) };
   draft.put("stackPlan", {
     id: getPlanId(stack, number),
@@ -204,15 +207,21 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
   return response;
 }
 
-/** The imported specs are a rollback target only if they are known to work. */
-function storeImport(draft: Draft, stack: string, contents: PlanContents, { context: { now } }: Actor): void {
-  const broken = listServices(draft, stack).find((service) => evaluateHealth(draft, service).kind !== "running");
+/** The first import is a rollback target only if its specs are known to work. Later imports adopt no other specs. */
+function storeImport(
+  draft: Draft,
+  { stack, number }: { readonly stack: string; readonly number: number },
+  contents: PlanContents,
+  { context: { now } }: Actor,
+): void {
+  const unchecked = hasHistory(draft, stack) ? [] : listServices(draft, stack);
+  const broken = unchecked.find((service) => evaluateHealth(draft, service).kind !== "running");
   const result: Pick<StackRevision, "state" | "error"> =
     broken === undefined
       ? { state: "succeeded" }
       : { state: "failed", error: `service ${broken.spec.Name} had not converged` };
   const response = { Unchanged: true, Changes: [], Warnings: [] };
-  draft.put("stackPlan", { id: getPlanId(stack, 1), meta: newMeta(now), ...contents, response });
+  draft.put("stackPlan", { id: getPlanId(stack, number), meta: newMeta(now), ...contents, response });
   const times = { createdAt: now, finishedAt: now, stepAt: now };
-  putRevision(draft, stack, { number: 1, kind: "import", ...result, ...times, step: contents.steps.length });
+  putRevision(draft, stack, { number, kind: "import", ...result, ...times, step: contents.steps.length });
 }

@@ -1,6 +1,7 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { limits } from "../../../../base/limit.ts";
 import { describeIsolatedService } from "../../../../model/node/isolation.ts";
+import { withoutRetryHint } from "../../../../model/release/transitions.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
@@ -65,7 +66,7 @@ function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
     endRevision(
       draft,
       deploy,
-      { kind: "end", state: "cancelled", error: `the access of ${caller.name} was revoked` },
+      { kind: "end", state: "cancelled", error: `the access of ${caller.name} was revoked or renewed: deploy again` },
       context,
     );
     return false;
@@ -102,7 +103,9 @@ export function endRevision(draft: Draft, deploy: Deploy, { state, error, failur
     ...deploy.revision,
     state,
     finishedAt: context.now,
-    ...(error !== undefined && { error: error.slice(0, errorLengthMax) }),
+    ...(error !== undefined && {
+      error: (deploy.revision.isAtomic ? withoutRetryHint(error) : error).slice(0, errorLengthMax),
+    }),
     ...(failure && { failure }),
   };
   putRevision(draft, stack, revision);

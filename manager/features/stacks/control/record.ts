@@ -1,7 +1,6 @@
 import { getMaximum, omit } from "../../../../base/collections.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { compareSpecsSafely } from "../../../../model/compat/services.ts";
-import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
@@ -16,7 +15,8 @@ import type { OtherService, PlannedService, StackPlan, StackSpec } from "../../.
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
-import { findLastSuccess, listDeploys, listRecordedServices, listServices } from "../history.ts";
+import { findLastSuccess, listDeploys, listRecordedServices } from "../history.ts";
+import type { Baseline } from "../manual-changes.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
 import type { CheckedService, CheckResult } from "./check.ts";
 
@@ -41,11 +41,12 @@ export class PlanRecorder {
     this.#specsByName = Map.groupBy(view.find("stackSpec", "stack", stack), ({ spec }) => spec.Name);
   }
 
-  /** Records the services of a stack without a history, so that its first recorded deploy can be rolled back. */
-  recordImport(): PlanContents {
-    const existing = listServices(this.#view, this.#stack).filter(({ spec }) => !isReservation(spec));
-    const registryAuths = listAuths(existing);
-    const services = existing.map(
+  /** Records a state that no revision has produced, so that the next deploy can be rolled back to that state. */
+  recordImport({ success, kept, adopted }: Baseline): PlanContents {
+    const { registryAuths: keptAuths = [], networks: keptNetworks = [] } = success?.plan ?? {};
+    // The indexes of the kept services stay valid.
+    const registryAuths = [...new Set([...keptAuths, ...listAuths(adopted)])];
+    const recorded = adopted.map(
       ({ spec, composeFile, registryAuth }): PlannedService => ({
         ...this.#recordSpec(spec),
         dependsOn: spec.Labels[dependsOnLabel]?.split(",").map((key) => `${this.#stack}_${key}`) ?? [],
@@ -53,8 +54,10 @@ export class PlanRecorder {
         ...(composeFile && { extensionLabels: composeFile.extensionLabels }),
       }),
     );
+    const services = [...kept.map((entry) => ({ ...entry, effect: "keep" as const })), ...recorded];
+    const networks = new Map([...keptNetworks, ...this.#listNetworks(adopted)].map((spec) => [spec.Name, spec]));
     const steps = services.map(({ name }) => ({ kind: "write", name }) as const);
-    return { services, others: [], reservations: [], steps, networks: this.#listNetworks(existing), registryAuths };
+    return { services, others: [], reservations: [], steps, networks: [...networks.values()], registryAuths };
   }
 
   recordRevision(checked: CheckResult, imported: PlanContents | undefined): PlanContents {
@@ -65,7 +68,7 @@ export class PlanRecorder {
     );
     const success = findLastSuccess(this.#view, this.#stack)?.plan;
     const known = new Map(
-      (success ? listRecordedServices(success) : imported?.services)?.map((each) => [each.name, each]),
+      (imported?.services ?? (success && listRecordedServices(success)))?.map((each) => [each.name, each]),
     );
     const registryAuths = listAuths(checked.services.map(({ requested }) => requested));
     return {

@@ -1,14 +1,10 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
-import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
-import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
-import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import { describeChanges } from "../../../../model/service/spec-change.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
@@ -23,7 +19,8 @@ import {
   listServices,
   listWrittenNames,
 } from "../history.ts";
-import { isOnSpec, toRecordedSpec } from "../recorded-spec.ts";
+import { listManualChanges } from "../manual-changes.ts";
+import { isOnSpec } from "../recorded-spec.ts";
 import type { Proposal } from "./check.ts";
 import { listFileUses } from "./files.ts";
 import type { Actor, RequestedService, RequestOptions } from "./request.ts";
@@ -163,26 +160,4 @@ function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readon
     ...describe("migrations or other effects of the job", specs.filter(isJob)),
     ...describe("changes to the data in the volumes of", all.filter(hasData)),
   ];
-}
-
-/** Describes how these services differ from the last success and from every revision after it. */
-export function listManualChanges(draft: Draft, stack: string, entries: readonly PlannedService[]): readonly string[] {
-  const deploys = listDeploys(draft, stack);
-  const recent = deploys.slice(Math.max(0, deploys.findLastIndex(hasSucceeded)));
-  const recorded = Map.groupBy(
-    recent.flatMap(({ plan }) => listRecordedServices(plan)),
-    ({ name }) => name,
-  );
-  return entries.flatMap((entry) => {
-    const { name } = entry;
-    const [service, versions = []] = [findStackService(draft, stack, name), recorded.get(name)];
-    if (service === undefined) return versions.length === recent.length ? [`service ${name} was removed`] : [];
-    const current = toRecordedSpec(draft, service.spec);
-    const specs = [...versions, entry].map((version) => keepCurrentReplicas(getSpec(draft, version), service));
-    if (specs.some((spec) => compareSpecsSafely(isSameSpec, current, spec))) return [];
-    const [closest = []] = specs
-      .map((spec) => describeChanges(spec, current))
-      .sort((left, right) => left.length - right.length);
-    return [`service ${name} (${closest.join(", ")})`];
-  });
 }

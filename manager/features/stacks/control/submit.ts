@@ -7,13 +7,14 @@ import { getHostname } from "../../../../model/node/description.ts";
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { findLastSuccess, listDeploys, listRecordedServices, listServices } from "../history.ts";
+import { listDeploys, listServices } from "../history.ts";
+import { findBaseline, listManualChanges } from "../manual-changes.ts";
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
 import { type DeployRequest, toActor } from "./request.ts";
 import { putRevision } from "./retention.ts";
-import { listManualChanges, proposeRollback } from "./rollback.ts";
+import { proposeRollback } from "./rollback.ts";
 
 /** Accepts a deploy or rollback, and takes its first steps in the same Raft entry. */
 export function submitRevision(
@@ -42,11 +43,8 @@ function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
   const { id, services, pruneExcept, isAtomic } = request;
   const keptNames = new Set([...services.map(({ spec }) => spec.Name), ...(pruneExcept?.Services ?? [])]);
   const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
-  const success = isAtomic === true ? findLastSuccess(draft, id) : undefined;
-  const warnings = listManualChanges(draft, id, success ? listRecordedServices(success.plan) : []).map(
-    (change) =>
-      `if this deploy fails, it returns to revision ${success?.revision.number}, which lacks a manual change: ${change}`,
-  );
+  const changes = isAtomic === true ? listManualChanges(draft, id, findBaseline(draft, id).kept) : [];
+  const warnings = changes.map((change) => `if this deploy fails, its rollback undoes a manual change: ${change}`);
   const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
   return { ...request, pruned, warnings: [...request.warnings, ...warnings] };
 }

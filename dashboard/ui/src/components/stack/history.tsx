@@ -81,9 +81,11 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
 
 function describeRevision(stack: string, revision: StackRevisionSummary): string {
   const { Kind, RollbackTo, By, Changed, SupersededBy, RolledBackBy } = revision;
-  const action = { deploy: "deploy", rollback: `rollback to revision ${RollbackTo}`, import: "existing services" }[
-    Kind
-  ];
+  const action = {
+    deploy: "deploy",
+    rollback: `rollback to revision ${RollbackTo}`,
+    import: "changes by other commands",
+  }[Kind];
   const names = Changed.slice(0, maxNames).map((name) => name.replace(`${stack}_`, ""));
   return [
     By === undefined ? action : `${action} by ${By}`,
