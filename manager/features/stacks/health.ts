@@ -89,6 +89,24 @@ export function findUpdateFailure({ updateStatus: status, spec }: ConfiguredServ
   };
 }
 
+/** Whether a replica has failed or lost its node, and the restart policy has not replaced it. */
+export function hasAbandonedReplica(view: View, service: ConfiguredService): boolean {
+  const { spec } = service;
+  if (isJob(spec) || isStopped(spec) || alwaysRestarts(service)) return false;
+  const tasks = [...view.tasksOfService(service.id)].filter((task) => isCurrentReplica(view, service, task));
+  return [...Map.groupBy(tasks.sort(compareByAge), ({ slot, nodeId }) => slot || nodeId).values()].some((slotTasks) => {
+    const last = slotTasks.at(-1);
+    if (last === undefined || slotTasks.some(isLive)) return false;
+    // A global service needs no replacement for a task whose node no longer qualifies.
+    return spec.Mode.Global === undefined ? last.status.state !== "complete" : hasFailed(last);
+  });
+}
+
+function alwaysRestarts({ spec }: ConfiguredService): boolean {
+  const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
+  return Condition === "any" && MaxAttempts === 0;
+}
+
 function isCurrentReplica(view: View, service: ConfiguredService, task: Task): boolean {
   if (!isReplica(task) || task.desiredState === "remove") return false;
   if (isJob(service.spec)) return task.jobIteration === service.jobIteration;
@@ -132,9 +150,8 @@ function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Healt
 }
 
 /** The planner creates a replacement in the entry that records an exit, so such a task is not going to be restarted. */
-function evaluateEndedSlot({ spec }: ConfiguredService, last: Task | undefined): Health | undefined {
-  const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
-  if (last === undefined || !exitedOnItsOwn(last) || (Condition === "any" && MaxAttempts === 0)) return undefined;
+function evaluateEndedSlot(service: ConfiguredService, last: Task | undefined): Health | undefined {
+  if (last === undefined || !exitedOnItsOwn(last) || alwaysRestarts(service)) return undefined;
   return hasFailed(last) ? toTaskFailure(last, describeTaskFailure(last).cause) : { kind: "running", stableAt: 0 };
 }
 

@@ -36,6 +36,7 @@ import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { findKeptReplica } from "./last-replica.ts";
 import { findLateCrash } from "./late-crash.ts";
+import { isCompletedOneShot } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
 import { isUpdateTask } from "./update-tasks.ts";
@@ -340,13 +341,14 @@ function findFailure(
   // as a failure, because that would pause the update before the other slots have run. Pausing is meant to protect
   // running tasks, and a rerun has none.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
-  const failures = slotAttempts.flatMap(({ made: created }) => {
+  const failures = slotAttempts.flatMap(({ slot, made: created }) => {
     // A slot is treated as failed until a later task in that slot has reached the running state.
     const newest = created.findLast(
       (task) => (exitedOnItsOwn(task) && !wasRetried(task, created)) || task.status.runningAt !== undefined,
     );
     if (isRerun && newest?.status.state === "complete") return [];
-    return newest !== undefined && failedWithinMonitorPeriod(newest, config) ? [newest] : [];
+    if (newest === undefined || isCompletedOneShot(newest, slot.tasks, service)) return [];
+    return failedWithinMonitorPeriod(newest, config) ? [newest] : [];
   });
   const left = new Set(dirty);
   const count = slotAttempts.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;

@@ -9,7 +9,7 @@ import type { DeployStep } from "../../../../model/stack/order.ts";
 import { listUnusedReservations } from "../../../../model/stack/route-reservations.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { evaluateHealth } from "../health.ts";
+import { evaluateHealth, hasAbandonedReplica } from "../health.ts";
 import { findStackService, listServices } from "../history.ts";
 import { withForceUpdate } from "../recorded-spec.ts";
 import { type Actor, executeAs, type RequestedService, withSubject } from "./request.ts";
@@ -49,7 +49,9 @@ function writeService(
   input: StepInput,
 ): readonly string[] {
   const { dnsNames, rollbackTo } = input;
-  const spec = withForceUpdate(requested, service?.spec.TaskTemplate.ForceUpdate ?? 0);
+  // Like `docker compose up`, a deploy starts a service again that has failed for good.
+  const restarts = service !== undefined && rollbackTo === undefined && hasAbandonedReplica(draft, service);
+  const spec = withForceUpdate(requested, (service?.spec.TaskTemplate.ForceUpdate ?? 0) + Number(restarts));
   if (isPushed === true && !needsImageStore(draft, { spec: spec.TaskTemplate, serviceLabels: spec.Labels }))
     throw precondition(`image ${spec.TaskTemplate.ContainerSpec.Image} was removed from the cluster: push it again`);
   const fields = {
