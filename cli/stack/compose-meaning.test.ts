@@ -1,10 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { run as runProcess } from "../../deploy/tools/command.ts";
 import { buildServiceItem } from "../../manager/assign/shared-items.ts";
+import { isLive } from "../../model/task/task.ts";
 import { Cluster } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 
@@ -105,6 +106,80 @@ test("puts the likely fix first for code and images, and lists many uploaded fil
   const { stderr } = await tryDeploy({ services: { web: { image: "a", volumes } } });
   expect(stderr.match(/(?<=cannot mount it\. To )\w+/g)).toEqual(["ship", "ship", "upload"]);
   expect(stderr.match(/(?<=applies to ).*(?=\))/g)).toEqual(["./b, ./c, ./d", "./f, ./g, ./h"]);
+});
+
+describe("a service with a limited restart policy", () => {
+  const file = (image: string, restart = "no") => ({ services: { seed: { image, restart } } });
+  const listTasks = () => [...cluster.world.state.tasksOfService(getService("seed").id)];
+  function exitWith(state: "complete" | "failed"): void {
+    const { id: taskId, nodeId } = assertPresent(listTasks().find(isLive), "a live task");
+    const reports = [{ taskId, state, message: state, timestamp: cluster.world.now }];
+    cluster.world.observe({ kind: "reports", nodeId: assertPresent(nodeId, "its node"), reports });
+    cluster.runTasks();
+  }
+
+  test.each([
+    ["no", "complete", "succeeded"],
+    ["on-failure", "complete", "succeeded"],
+    ["no", "failed", "succeeded"],
+    ["no", "running", "failed"],
+  ] as const)(
+    "with restart: %s and a %s task, a deploy whose task exits with 0 has %s",
+    async (restart, old, result) => {
+      await deploy(file("a", restart));
+      if (old !== "running") exitWith(old);
+      cluster.pauseTasks();
+      await deploy(file("b", restart));
+      cluster.play("work");
+      exitWith("complete");
+      expect(cluster.world.state.stack("shop")?.revisions.at(-1)?.state).toBe(result);
+    },
+  );
+
+  test.each([
+    ["failed", 1],
+    ["complete", 0],
+  ] as const)("an unchanged deploy after a %s task starts %i tasks", async (state, count) => {
+    await deploy(file("a"));
+    exitWith(state);
+    await deploy(file("a"));
+    await deploy(file("a"));
+    expect(listTasks()).toHaveLength(1 + count);
+    expect(cluster.world.state.stack("shop")?.revisions.at(-1)?.state).toBe("succeeded");
+  });
+
+  test("an unchanged deploy replaces a task that a drain has stopped", async () => {
+    await deploy(file("a"));
+    for (const availability of ["drain", "active"]) await run("node", "update", `--availability=${availability}`, "m1");
+    await deploy(file("a"));
+    expect(listTasks().filter(isLive)).toHaveLength(1);
+  });
+});
+
+test("warns if a service leaves its volume for a volume that is not external", async () => {
+  const file = (data: object) => ({ services: { db: { image: "a", volumes: ["data:/a"] } }, volumes: { data } });
+  await deploy(file({ name: "fixed" }));
+  expect((await tryDeploy(file({}))).stderr).toMatch(/shop_data replaces fixed.*"name: fixed"/);
+  expect((await tryDeploy(file({ external: true }))).stderr).not.toContain("replaces");
+});
+
+test("names the stack that owns a network with a fixed name", async () => {
+  await deploy({ services: { db: { image: "a" } }, networks: { default: { name: "fixed" } } });
+  const { stderr } = await run("stack", "deploy", "-d", "--resolve-image=never", "staging");
+  expect(stderr).toMatch(/fixed already exists in stack shop: .*external/);
+});
+
+test("warns if name or env_file keeps --env-file from selecting staging", async () => {
+  writeFileSync(`${directory}/.env`, "A=production");
+  writeFileSync(`${directory}/staging.env`, "COMPOSE_PROJECT_NAME=staging");
+  const deployStaging = (file: object): Promise<Outcome> => {
+    writeFileSync(`${directory}/compose.yml`, JSON.stringify(file));
+    return run("stack", "deploy", "-d", "--strict", "--resolve-image=never", "--env-file=staging.env");
+  };
+  const { stderr } = await deployStaging({ name: "shop", services: { db: { image: "a", env_file: ".env" } } });
+  expect(stderr).toMatch(/COMPOSE_PROJECT_NAME is staging.*still get the values in \.env/s);
+  await deployStaging({ services: { db: { image: "a" } } });
+  expect([...cluster.world.state.services()].map(({ spec }) => spec.Name)).toEqual(["staging_db"]);
 });
 
 test("exports tmpfs options", async () => {

@@ -57,12 +57,15 @@ export async function loadFiles(
   const { variables, warnings } =
     found !== undefined && values["env-file"].length > 0 ? found : loadVariables(projectDirectory, context, values);
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
+  const envFiles = values["env-file"].map((name) => resolve(directory, name));
+  const defaultEnvFile = join(projectDirectory, ".env");
   return loadCompose({
     files,
     directory: projectDirectory,
     variables,
     profiles: profiles.flatMap((name) => name.split(",")).map((name) => name.trim()),
     readText,
+    replacedEnvFile: envFiles.length === 0 || envFiles.includes(defaultEnvFile) ? undefined : defaultEnvFile,
     stack,
     skipInterpolation,
     defersUnsupportedKeys: !skipInterpolation,
@@ -87,6 +90,8 @@ function loadVariables(
     return { name, text: text ?? "" };
   });
   const warnings: string[] = [];
+  if (input.length === 0 && environment["COMPOSE_ENV_FILES"])
+    warnings.push("COMPOSE_ENV_FILES is ignored: use --env-file");
   const variables: Variables = {
     ...parseDotenv(files, { variables: environment, warnings, budget: createParseBudget() }),
     ...environment,

@@ -155,6 +155,11 @@ describe("messages", () => {
     ]);
   });
 
+  test("explain how to escape a template", () => {
+    expect(() => load(web("environment: ['A={{ .Name }}']"))).toThrow('write {{"{{"}}');
+    expect(() => load(web(`environment: ['A={{"{{"}} .Name }}']`))).not.toThrow();
+  });
+
   test("name the unset variable that makes a value invalid", () => {
     expect(() => load(web("scale: $COUNT"))).toThrow(/"COUNT" variable is not set.*\n.*must be an integer/);
   });

@@ -4,6 +4,7 @@ import { encodeFilters } from "../api/filters.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { type NetworkRequest, namespaceLabel, type StackPlan } from "../compose/convert/stack-plan.ts";
 import { CliError } from "../error.ts";
+import { escapeLine } from "../text/escape.ts";
 
 export async function checkExternalNetworks(api: Api, plan: StackPlan): Promise<void> {
   for (const name of plan.externalNetworks.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {
@@ -20,6 +21,16 @@ export async function checkExternalNetworks(api: Api, plan: StackPlan): Promise<
       );
     }
   }
+}
+
+/** The managers report a taken name with Docker's message. This adds the owner, if the caller may see it, and the fix. */
+export async function rejectTakenNetwork(api: Api, reason: string): Promise<void> {
+  const name = /network with name (\S+) already exists/.exec(reason)?.[1];
+  if (name === undefined) return;
+  const owner = (await findNetwork(api, name, "swarm"))?.Labels?.[namespaceLabel];
+  throw new CliError(
+    `network with name ${name} already exists${owner === undefined ? "" : ` in stack ${escapeLine(owner)}`}: set its "name" from a variable to give each stack its own network, or set "external: true" to share it`,
+  );
 }
 
 export function findNetwork(api: Api, name: string, scope?: "swarm"): Promise<Network | undefined> {

@@ -5,12 +5,13 @@ import { listRemovedSettings } from "../compose/convert/removed-settings.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
+import { listAdoptedVolumeWarnings } from "./adopted-volumes.ts";
 import { resolveImages } from "./images.ts";
 import { checkExternalNetworks, listNetworkWarnings } from "./networks.ts";
 import { mayShareNetwork } from "./origin.ts";
 import { type Deployment, type FileService, listPrunedKeys, type StackRequest } from "./request.ts";
 import { listStackServices } from "./services.ts";
-import { listSharedVolumeWarnings } from "./shared-volumes.ts";
+import { listReplacedVolumeWarnings, listSharedVolumeWarnings } from "./shared-volumes.ts";
 import { listRouteHints } from "./traefik.ts";
 import { enforceStrict } from "./warnings.ts";
 
@@ -29,6 +30,8 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
     ...imageWarnings,
     ...(await listNetworkWarnings(api, stack, plan.networks)),
     ...(await listSharedVolumeWarnings(api, deployment)),
+    ...(await listAdoptedVolumeWarnings(api, deployment)),
+    ...listReplacedVolumeWarnings(deployment),
     ...listReservedNameWarnings(deployment),
   ];
   for (const warning of warnings) terminal.warn(`${warning}\n`);

@@ -32,10 +32,34 @@ export async function listSharedVolumeWarnings(api: Api, deployment: Deployment)
       .flatMap(({ owner = stack }) => (owner === stack ? [] : [owner]));
     if (others.length === 0) return [];
     const [kind, fix] = names.includes(source)
-      ? ["volume", 'remove its "name" to give each stack its own volume, or set "external: true" to share it']
-      : ["path", "use a named volume to give each stack its own data, or an absolute path to share it"];
+      ? [
+          "volume",
+          `set its "name" from a variable, which must stay ${source} for the stack that owns the data, or set "external: true" to share it`,
+        ]
+      : [
+          "path",
+          "set the path from a variable, which must keep its value for the stack that owns the data, or write an absolute path to share it",
+        ];
     return escapeLine(
       `warning: ${kind} ${source} is also used by stack ${[...new Set(others)].sort().join(", ")}: ${fix}`,
     );
   });
+}
+
+/** Warns if a service leaves its data behind, for example because the volume's key or `name` has changed. */
+export function listReplacedVolumeWarnings({ services }: Deployment): readonly string[] {
+  const warnings = services.flatMap(({ before, spec }) => {
+    const mounts = spec.TaskTemplate.ContainerSpec.Mounts ?? [];
+    return (before?.Spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(({ Type, Source, Target, ReadOnly }) => {
+      const next = mounts.find((mount) => mount.Target === Target);
+      // An external volume has no stack label. The user has prepared it, for example with a restore.
+      if (next?.VolumeOptions?.Labels?.[namespaceLabel] === undefined) return [];
+      if (!Source || ReadOnly === true || mounts.some((mount) => mount.Source === Source)) return [];
+      const fix = Type === "bind" ? "restore the bind mount" : `set "name: ${Source}" on the volume`;
+      return escapeLine(
+        `warning: volume ${next.Source} replaces ${Source}, whose data is neither copied nor deleted: to keep using that data, ${fix}`,
+      );
+    });
+  });
+  return [...new Set(warnings)];
 }

@@ -4,6 +4,7 @@ import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import { diffService } from "../compose/convert/service-diff.ts";
 import { describeUnresolvedImages } from "../compose/convert/unresolved-images.ts";
 import type { ClientContext } from "../context.ts";
+import { rejectTakenNetwork } from "./networks.ts";
 import { type DeployBody, type Deployment, toDeployBody } from "./request.ts";
 import { findRevisions, getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";
 import { enforceStrict, printWarnings } from "./warnings.ts";
@@ -24,7 +25,7 @@ export async function submitDeployment(
   const isSupported = (await findRevisions(context.api, stack)) !== undefined;
   const response = isSupported
     ? await ifRevisionsSupported(upload(context, stack, body)).catch((error: unknown) =>
-        explainRejection(deployment, error),
+        explainRejection(context, deployment, error),
       )
     : undefined;
   if (response === undefined) return options.atomic === true ? rejectOlderManagers("--atomic") : undefined;
@@ -37,7 +38,8 @@ export async function submitDeployment(
 }
 
 /** The managers reject a mode change with Docker's message. `diffService` throws an error with the modes and the fix. */
-function explainRejection({ services }: Deployment, error: unknown): never {
+async function explainRejection({ api }: ClientContext, { services }: Deployment, error: unknown): Promise<never> {
+  if (error instanceof ApiError) await rejectTakenNetwork(api, error.reason);
   if (error instanceof ApiError && error.reason.includes("service mode change is not allowed"))
     for (const { before, spec } of services) diffService(before?.Spec, spec);
   throw error;

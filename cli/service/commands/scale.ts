@@ -27,6 +27,7 @@ export const scale = command({
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
       const spec = withReplicas(service.Spec, replicas);
       const sent = wouldOnlyResumeUpdate(service, spec) ? undefined : await sendSpec(api, service, spec);
+      for (const warning of sent?.warnings ?? []) terminal.warn(`${warning}\n`);
       terminal.print(`${name} scaled to ${replicas}\n`);
       waitTargets.push({
         id: service.ID,

@@ -19,7 +19,9 @@ interface SpecError {
  */
 export function findSpecError(sent: ServiceSpec): SpecError | undefined {
   const reason = getValidationError(sent);
-  return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };
+  if (reason === undefined) return undefined;
+  const hint = /^expanding .* failed: template:/.test(reason) ? '. For a literal {{, write {{"{{"}}' : "";
+  return { reason: `${reason}${hint}`, path: locateError(sent, reason) };
 }
 
 function getValidationError(sent: ServiceSpec): string | undefined {

@@ -70,7 +70,7 @@ export function loadCompose(input: ComposeInput): LoadResult {
   const files = input.files.map(({ name, path = resolve(input.directory, name), text }) =>
     readYaml({ name, path, text }, { ...input, ...diagnostics }),
   );
-  const stack = input.stack ?? files.map(readStackName).findLast((name) => name !== undefined);
+  const stack = input.stack ?? selectStackName(files, input);
   const variables = { ...input.variables, ...optionalField("COMPOSE_PROJECT_NAME", stack) };
   const mergedProject = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
   const selection = selectEnabledServices(
@@ -82,7 +82,10 @@ export function loadCompose(input: ComposeInput): LoadResult {
   throwIfUnreadable(diagnostics, input);
   const services = resolveCrossServiceSettings(selection.services, disabled, diagnostics);
   throwIfUnreadable(diagnostics, input);
-  const compose = replaceDotsInNetworkKeys(checkContainerNames({ ...mergedProject, services }, diagnostics));
+  const defaultName = optionalField("name", input.stack === undefined ? stack : undefined);
+  const compose = replaceDotsInNetworkKeys(
+    checkContainerNames({ ...defaultName, ...mergedProject, services }, diagnostics),
+  );
   const hasInactiveParts = disabled.length > 0 || Object.values(selection.services).some(hasDisabledOptions);
   const project = {
     compose: hasInactiveParts ? omitUnavailableFiles(compose, diagnostics) : compose,
@@ -139,6 +142,21 @@ function resolveCrossServiceSettings(
   const mergedProject = Object.fromEntries(entries);
   checkDependencies(mergedProject, disabled, locate);
   return convertCompletionDependenciesToJobs(dropAbsentDependencies(mergedProject));
+}
+
+/** Docker Compose prefers the variable to the files. That would move the deploys of an existing stack to a new stack. */
+function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInput): string | undefined {
+  const variable = variables["COMPOSE_PROJECT_NAME"] || undefined;
+  const named = files
+    .map((file) => ({ source: file.source, name: readStackName(file) }))
+    .findLast(({ name }) => name !== undefined);
+  if (named === undefined) return variable;
+  if (variable !== undefined && variable !== named.name)
+    warn(
+      { path: ["name"], source: named.source },
+      `the stack is ${named.name}, although COMPOSE_PROJECT_NAME is ${variable}: pass the stack name to "skein stack deploy", or remove this key`,
+    );
+  return named.name;
 }
 
 /**

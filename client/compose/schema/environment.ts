@@ -48,6 +48,11 @@ function readEnvFile(value: unknown, location: SourceLocation, earlier: Variable
   } = isString(value) ? { path: value } : envFileLongSyntax(value, location);
   const content = readReferencedFile(path, location);
   if (content === undefined) return required === false ? {} : fail(location, `${path}: no such file`);
+  if (resolve(source.directory, path) === source.replacedEnvFile)
+    warn(
+      location,
+      `the containers still get the values in ${path}, because --env-file applies only to the variables in the compose file: select this file with a variable, or also pass it to --env-file`,
+    );
   if (format === "raw") return parseKeyValues(parseEnvFile(content, source.variables, path));
   if (format === "compose") return parseDotenv([{ name: path, text: content }], source, earlier);
   const { singleLine, multiLine } = splitMultilineValues(content);

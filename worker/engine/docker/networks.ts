@@ -77,7 +77,7 @@ async function removeOutdatedNetwork(http: DockerHttp, found: NetworkResponse, o
   if (found.Labels?.[ownerLabel] === undefined) {
     throw new EngineError(
       "conflict",
-      `network ${found.Name} already exists on this engine and is not managed by Skein`,
+      `network ${found.Name} already exists on this engine and is not managed by Skein: remove the network on that node, for example with "docker compose down" (without -v)`,
     );
   }
   await removeDockerNetwork(http, found.Name);
