@@ -1,6 +1,7 @@
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
 import { type Context, command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { readSshContext, writeSshContext } from "../context/store.ts";
 import { boolFlag, durationFlag, type FlagValues, stringFlag, stringListFlag } from "../flag.ts";
 import { parseSshAddress } from "../ssh/address.ts";
@@ -99,6 +100,7 @@ export const remove = command({
   next: "skein node ls",
   flags: {
     force: boolFlag("Remove the node even if its host is unreachable, or if its data or tasks cannot be moved", "f"),
+    yes: yesFlag,
     ...maintenanceFlags,
   },
   arguments: { min: 1 },
@@ -107,6 +109,7 @@ export const remove = command({
       ...createMaintenanceContext(context, values),
       names,
       force: values.force === true,
+      confirmRisks: () => confirmDataLoss(context, { yes: values.yes }),
       onRemoved: (node) => removeFromContext(context, node),
     });
     return 0;

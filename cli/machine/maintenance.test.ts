@@ -257,8 +257,17 @@ describe("reboot", () => {
 });
 
 describe("rm", () => {
-  const remove = (fleet: FakeFleet, names: readonly string[], force = false): Promise<void> =>
-    removeNodes({ ...fleet.maintenance(), names, force, onRemoved: () => undefined });
+  const remove = (fleet: FakeFleet, names: readonly string[], force = false, confirmRisks = async () => undefined) =>
+    removeNodes({ ...fleet.maintenance(), names, force, confirmRisks, onRemoved: () => undefined });
+
+  test("requires --force and a confirmation for a node with a standby copy", async () => {
+    const fleet = new FakeFleet("m1 w1");
+    const copy = { Kind: "standby", NodeID: "w1", Volumes: [{ Name: "data" }] };
+    fleet.respond = (route) => (route === "GET /skein/v1/standby-copies" ? [copy] : undefined);
+    await expect(remove(fleet, ["w1"])).rejects.toThrow("stores the standby copy of volume data");
+    await expect(remove(fleet, ["w1"], true, () => Promise.reject(new Error("declined")))).rejects.toThrow("declined");
+    expect(fleet.events).toEqual([]);
+  });
 
   test("drains, demotes and removes the manager that the current context connects to", async () => {
     const fleet = new FakeFleet("m1 m2 m3");

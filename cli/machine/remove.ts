@@ -2,8 +2,10 @@ import { ignoreNotFound } from "../../client/api/api.ts";
 import { getCopyKind } from "../../client/compat/copy-state.ts";
 import { getVolumesIfSupported } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
+import { describeStandbyCopies } from "../../client/standby.ts";
 import { hasCurrentData } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
+import type { StandbyCopy } from "../../model/api/standby-responses.ts";
 import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, describeImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
@@ -22,6 +24,8 @@ export interface RemoveRequest extends MaintenanceContext {
    * command still rejects a removal that would cause loss of quorum.
    */
   readonly force: boolean;
+  /** Throws unless the user accepts the risks that the command has printed. */
+  readonly confirmRisks: () => Promise<void>;
   readonly onRemoved: (node: Node) => void;
 }
 
@@ -50,6 +54,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const note = targets.some(isManager) ? describeEvenManagerCount(remainingNodes.filter(isManager).length) : undefined;
   if (note !== undefined) session.log(note);
   if (request.isDryRun) return;
+  if (risks.length > 0) await request.confirmRisks();
 
   const cluster = connectManagers(request, remainingNodes, [], api);
   await withLock(session, cluster, "rm", async (lock) => {
@@ -122,7 +127,11 @@ async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<reado
     node.Status.State === "down"
       ? ["Bring the node back online", ...new Set(volumes.flatMap(({ Recovery }) => Recovery ?? []))].join("; ")
       : "Move the data with `skein service move`";
+  const standbys = await ignoreNotFound(api.get<readonly StandbyCopy[]>("/skein/v1/standby-copies"));
   return prefixProblemsWithHostName(getNodeName(node), [
+    ...describeStandbyCopies(standbys ?? [], node.ID).map(
+      (copy) => `the node stores ${copy}. Drain the node, and wait until \`skein volume ls\` shows the copy elsewhere`,
+    ),
     volumes.length > 0 &&
       `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. ${fix}`,
     ...(await describeImmovableServices(api, node)),

@@ -22,7 +22,13 @@ function createFleet(finalState: DnsRecordSummary["State"]) {
 const commands = {
   reboot: (fleet: FakeFleet) => rebootNodes({ ...fleet.maintenance(), names: ["w1"], allowQuorumLoss: false }),
   rm: (fleet: FakeFleet, force = false) =>
-    removeNodes({ ...fleet.maintenance(), names: ["w1"], force, onRemoved: () => undefined }),
+    removeNodes({
+      ...fleet.maintenance(),
+      names: ["w1"],
+      force,
+      confirmRisks: async () => undefined,
+      onRemoved: () => undefined,
+    }),
 };
 
 test.each(["reboot", "rm"] as const)("%s waits for the withdrawal and for two TTLs", async (name) => {
