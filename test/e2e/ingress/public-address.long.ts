@@ -8,6 +8,7 @@ import { getLabPaths } from "../../../deploy/lab/plan.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import {
   docker,
+  engine,
   eventually,
   lab,
   labName,
@@ -18,7 +19,6 @@ import {
   skein,
   skeinTry,
   splitLines,
-  waitForContainers,
 } from "../harness/cluster.ts";
 import { shell } from "../harness/shell.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
@@ -212,7 +212,12 @@ describe("keepalived", () => {
     const holder = await findHolder();
     const response = await sh("client", `curl -fsm 10 -H 'Host: shop.corp.test' 'http://${floatingIp}${path}'`);
     expect(response.split(" ")[2]).toBe(getAddress("client"));
-    const containers = await waitForContainers("shop", nodes.length);
+    const containers = await Promise.all(
+      nodes.map(async (host) => ({
+        host,
+        id: await engine(host, "ps", "--filter", "name=shop", "--format", "{{.Names}}"),
+      })),
+    );
     for (const container of containers)
       await shell(
         container,
@@ -221,8 +226,8 @@ describe("keepalived", () => {
     for (const _ of nodes)
       expect(await sh("client", `curl -fsm 10 http://${floatingIp}:8080/cgi-bin/peer`)).toContain(getAddress("client"));
     const [source] = containers.filter(({ host }) => host === holder);
-    for (const { name, host } of containers)
-      expect(source && (await shell(source, `timeout 10 wget -qO- 'http://${name}:3000${path}'`))).toContain(host);
+    for (const { id, host } of containers)
+      expect(source && (await shell(source, `timeout 10 wget -qO- 'http://${id}:3000${path}'`))).toContain(host);
   });
 
   test("moves the address when its holder is drained", async () => {
