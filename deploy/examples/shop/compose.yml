@@ -30,7 +30,7 @@ services:
     volumes:
       - data:/var/lib/postgresql/data
     healthcheck:
-      test: pg_isready -h 127.0.0.1
+      test: pg_isready -U postgres -h 127.0.0.1
       interval: 5s
       start_period: 5m
     x-skein:
