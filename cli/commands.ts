@@ -230,6 +230,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./volume/select-copy.ts")).use,
       ),
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
+      revert: entry(
+        "Return to the data from before a restore or failover",
+        async () => (await import("./volume/revert.ts")).revert,
+      ),
       rm: entry("Remove a node's unused copy of a volume", async () => (await import("./volume/remove.ts")).remove, [
         "remove",
       ]),

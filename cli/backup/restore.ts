@@ -31,7 +31,7 @@ export const restore = command({
       "Restore a specific backup, using an ID from 'skein backup ls shop_db'",
     ],
   ],
-  next: "check the data, and then remove the previous volumes with 'skein volume rm'",
+  next: "check the data, and then remove the previous volumes with 'skein volume rm', or return to them with 'skein volume revert'",
   flags: restoreFlags,
   arguments: { min: 1, max: 1 },
   run: (context, values, [service = ""]) =>

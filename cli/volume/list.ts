@@ -1,5 +1,4 @@
 import { formatAge } from "../../base/duration.ts";
-import { parseStorageName } from "../../base/standby-storage.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import { formatCopyStatus } from "../../client/volume.ts";
@@ -29,7 +28,9 @@ export const list = command({
   run: async ({ api, terminal }, values) => {
     const size = values.quiet === true || values["no-size"] === true ? undefined : "true";
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node: values.node, size });
-    const standbyRows = await listStandbyRows(api, { node: values.node, withSize: size !== undefined });
+    // Scripts pass the names from --quiet to commands that do not accept standby copies.
+    const standbyRows =
+      values.quiet === true ? [] : await listStandbyRows(api, { node: values.node, withSize: size !== undefined });
     const rows = copies
       .map((copy) => ({
         Name: copy.Name,
@@ -43,9 +44,7 @@ export const list = command({
       .concat(standbyRows)
       .sort((left, right) => compareNatural(left.Name, right.Name) || compareNatural(left.Node, right.Node));
     if (values.quiet === true) {
-      // Scripts pass these names to commands that accept only the volumes of services.
-      for (const name of new Set(rows.map(({ Name }) => Name)))
-        if (parseStorageName(name) === undefined) terminal.printLine(name);
+      for (const name of new Set(rows.map(({ Name }) => Name))) terminal.printLine(name);
       return 0;
     }
     const titles = {

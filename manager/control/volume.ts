@@ -19,6 +19,7 @@ import {
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
+import { getRestoredVolume } from "../../model/volume/move-protocol.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   listSeparateReplicas,
@@ -59,6 +60,14 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
+  if (
+    existingCopy !== undefined &&
+    getRestoredVolume(name) !== undefined &&
+    createUserLookup(draft)(existingCopy).length === 0
+  )
+    throw precondition(
+      `no service mounts volume ${name}: to return to its data, run "skein volume revert ${name} --node ${hostname}"`,
+    );
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start with an empty volume";
     const standby = describeStandbyOf(draft, name, (id) => id === node.id);

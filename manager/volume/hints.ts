@@ -13,7 +13,7 @@ import {
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { getAvailability } from "./copies.ts";
-import { findReplacements, type ReplicaData, type SpareCopy } from "./replica-copies.ts";
+import { findReplacements, findReplicaCopies, type ReplicaData, type SpareCopy } from "./replica-copies.ts";
 
 /* The advice for a task that waits for its volume data. Fixes that keep data come first. */
 
@@ -79,6 +79,10 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
     .find((copy) => getAvailability(view, copy) === "available");
   if (replacement === undefined || remaining[0] === undefined) return undefined;
   const { hostname } = replacement;
+  // Copying newer files next to the selected older files would mix two points in time.
+  const spares = findReplicaCopies(view, { names: remaining.map(({ name }) => name), hostname: remaining[0].hostname });
+  if (spares.some((spare) => spare.copies[0].nodeId === replacement.nodeId && spare.copies.length === remaining.length))
+    return `to select all volumes on one node, run "${formatUseCommand(remaining, hostname)}" or "${formatUseCommand(copies.filter(isOutOfUse), remaining[0].hostname)}"`;
   // A volume with the same name on that node belongs to another replica, and must not be overwritten.
   if (remaining.some(({ name }) => view.volume(volumeId(replacement.nodeId, name))?.content === "data"))
     return undefined;

@@ -61,3 +61,15 @@ test("recommends a standby copy without a service only within its stack", () => 
   expect(getHint("shop")).toMatch(/failover db --copy found.*older data on m1/);
   expect(getHint("blog")).not.toContain("failover");
 });
+
+test("names the other old copy when only one of two volumes was switched back", () => {
+  const scenario = new ScenarioRunner();
+  const script = [
+    "store m1; holds m1; create db volume=data:/data volume+=wal:/wal; work; holds m1 data wal",
+    "nodes w1; store w1; holds w1; move db w1; move db stop; work; move db commit; holds w1 data wal; work",
+    "scale db 0; work",
+  ];
+  for (const line of script.join("; ").split("; ")) scenario.run(line);
+  scenario.world.mustRun({ kind: "useVolume", name: "data", nodeId: "m1", allowEmpty: false });
+  expect(scenario.run("scale db 1")).toContain('"skein volume use wal --node m1"');
+});

@@ -47,6 +47,7 @@ test.each([
   [`create web ${app}`, "service web and a service of another stack can both write"],
   ["update db order=start-first", "two tasks of service db write to volume data during an update"],
   ["update db rollback.order=start-first", "during a rollback"],
+  ["update db volume=renamed:/data", "its data stays in volume data"],
   ["scale db 2", "an added replica of service db starts with an empty volume data"],
 ])("warns once about '%s'", (line, warning) => {
   const scenario = start(app);
@@ -89,4 +90,20 @@ test.each([
       count,
     );
   }
+});
+
+test("rejects the same database server in a renamed stack", () => {
+  const { state } = start(postgres).world;
+  const spec = serviceSpec("new", `${stack}2 ${postgres}`.split(" "));
+  expect(() => rejectRenamedWriters(state, [spec], [])).toThrow("outside this stack");
+  expect(() => rejectSecondDatabaseServer(state, spec)).toThrow("outside this stack");
+});
+
+test("warns when the old service of a renamed database is started again", () => {
+  const scenario = start(postgres);
+  const { id } = scenario.world.state.serviceByName("db");
+  scenario.world.mustRun({ kind: "stopService", id, stopped: true });
+  scenario.run(`create new ${stack} ${postgres}`);
+  const [result] = scenario.world.turn([{ kind: "stopService", id, stopped: false }]).results;
+  expect(result.warnings).toEqual([expect.stringContaining("can both write")]);
 });

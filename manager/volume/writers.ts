@@ -19,6 +19,7 @@ import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint
 
 /** `leftovers` are the stack's services that are no longer in its compose file, and that the deploy does not remove. */
 export function rejectRenamedWriters(view: View, specs: readonly ServiceSpec[], leftovers: readonly Service[]): void {
+  for (const spec of specs) rejectServerOfOtherStack(view, spec);
   for (const old of leftovers)
     for (const spec of specs) {
       const mount = findRenamedMount(view, spec, old);
@@ -31,14 +32,32 @@ export function rejectRenamedWriters(view: View, specs: readonly ServiceSpec[], 
  * file then, so they reject only what never works: the same database server twice on one data directory.
  */
 export function rejectSecondDatabaseServer(view: View, spec: ServiceSpec): void {
-  const stack = spec.Labels[stackLabel];
-  if (stack === undefined || switchLabel in spec.Labels || listWrittenMounts(spec).length === 0) return;
-  for (const old of view.services()) {
-    const mount = old.spec.Labels[stackLabel] === stack ? findRenamedMount(view, spec, old) : undefined;
-    if (mount === undefined || !isDatabaseDirectory(spec, mount)) continue;
-    const other = getServingService(old).spec;
-    if (hasSameImage(spec, other) && hasSameCommand(spec, other)) throw createRenameError(spec, old, mount);
-  }
+  rejectServerOfOtherStack(view, spec);
+  const [first] = listSameServers(view, spec);
+  if (first !== undefined) throw createRenameError(spec, first.old, first.mount);
+}
+
+/** Catches a renamed stack with an external volume. The caller may not have access to the other stack. */
+function rejectServerOfOtherStack(view: View, spec: ServiceSpec): void {
+  const found = listSameServers(view, spec).find(({ old }) => old.spec.Labels[stackLabel] !== spec.Labels[stackLabel]);
+  if (found === undefined) return;
+  throw precondition(
+    `service ${spec.Name} would start a second server on the files in volume ${found.mount.Source}, which can destroy the data: use another volume, or first remove the service outside this stack that "skein volume ls" lists (the volume is kept)`,
+  );
+}
+
+/** Returns the services that run the same database server on the same files as this new service of a stack. */
+function listSameServers(view: View, spec: ServiceSpec): readonly { readonly old: Service; readonly mount: Mount }[] {
+  if (!(stackLabel in spec.Labels) || switchLabel in spec.Labels) return [];
+  return listWrittenMounts(spec)
+    .filter((mount) => isDatabaseDirectory(spec, mount))
+    .flatMap((mount) => [...view.servicesMounting(mount.Source ?? "")].map((old) => ({ old, mount })))
+    .filter(({ old }) => {
+      const other = getServingService(old).spec;
+      return (
+        hasSameImage(spec, other) && hasSameCommand(spec, other) && findRenamedMount(view, spec, old) !== undefined
+      );
+    });
 }
 
 function createRenameError({ Name }: ServiceSpec, { spec: old }: Service, { Source }: Mount): Error {
@@ -123,7 +142,24 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
   const known = before === undefined ? [] : describe(before);
   return [...new Set(describe(spec))]
     .filter((warning) => !known.includes(warning))
-    .concat(describeAddedReplicas(view, spec, before));
+    .concat(describeAddedReplicas(view, spec, before), describeRenamedVolumes(view, spec, before));
+}
+
+/** Returns the warnings for the start of a stopped service, whose database another service may have taken over. */
+export function getStartWarnings(view: View, spec: ServiceSpec): readonly string[] {
+  return listWrittenMounts(spec).some((mount) => isDatabaseDirectory(spec, mount))
+    ? describeOtherWriters(view, spec)
+    : [];
+}
+
+function describeRenamedVolumes(view: View, spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
+  const hasData = (source = ""): boolean =>
+    [...view.volumesNamed(source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, "1"))].some(mayHoldLocalData);
+  return listWrittenMounts(spec).flatMap(({ Source, Target }) => {
+    const old = before?.TaskTemplate.ContainerSpec.Mounts?.find((mount) => mount.Target === Target)?.Source;
+    if (!hasData(old) || hasData(Source)) return [];
+    return `service ${spec.Name} starts with the empty volume ${Source} at ${Target}, and its data stays in volume ${old}: to keep using that data, mount ${old} again (in a compose file, set the volume's "name")`;
+  });
 }
 
 /**

@@ -88,7 +88,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  POST /skein/v1/volumes/{}/preview  DELETE /skein/v1/volumes/{}
-    POST /skein/v1/nodes/{}/remove/preview
+    POST /skein/v1/nodes/{}/remove/preview  POST /skein/v1/volumes/{}/revert
     DELETE /skein/v1/standby-copies/{}
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };

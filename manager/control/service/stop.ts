@@ -6,6 +6,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import type { Draft } from "../../store/draft.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
+import { getStartWarnings } from "../../volume/writers.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getResumedJobFields } from "./job.ts";
@@ -38,7 +39,7 @@ export function stopService(
     ...(stopped && getStoppedSlots(draft, service)),
     ...(stopped && { lastStop: { by: withStack ? "stack" : "service", startedAt: service.startedAt ?? 0 } }),
   });
-  return { ...done, warnings };
+  return { ...done, warnings: stopped ? warnings : getStartWarnings(draft, spec) };
 }
 
 /**

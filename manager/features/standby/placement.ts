@@ -8,6 +8,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
@@ -19,6 +20,7 @@ import {
   type Standby,
   unknownOrigin,
 } from "../../../model/volume/standby.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -134,7 +136,11 @@ function chooseNode(
   };
   const [to] = candidates.sort((left, right) => rank(left) - rank(right));
   if (to !== undefined) return { to };
-  const reasons = nodes.length === 0 ? ["add a second node to the cluster"] : obstacles.slice(0, 3);
+  // Constraints are deliberate, so they are named only if they exclude every other node.
+  const constraints = getConstraints(getServingService(service).spec.TaskTemplate);
+  const allowed = nodes.filter((node) => satisfiesConstraints(constraints, node));
+  const relevant = allowed.length > 0 ? allowed.map(findObstacle) : obstacles;
+  const reasons = nodes.length === 0 ? ["add a second node to the cluster"] : relevant.slice(0, 3);
   return { error: `no other node can store the standby copy: ${reasons.join("; ")}` };
 }
 

@@ -39,6 +39,7 @@ describe.runIf(hasMountNamespaces)("standby copies that nodes report", () => {
       await run("m1", `service update -d --no-resolve-image --label-add skein.standby=1h ${name}`);
     await untilListed("m1", /(cache_data) +w2 +standby \(\w+ old\)/);
     await untilListed("m1", /(db_data) +w2 +standby \(\w+ old\).* 8B/);
+    expect(await run("m1", "volume ls -q --node w2")).toBe("");
     const name = await untilListed("m1", /(skein-standby-\w+) +w1 +snapshot of db_data/);
     expect((await cli("m1", `volume rm --yes --node w2 ${name}`)).stderr).toContain(
       "belongs to a current standby copy",

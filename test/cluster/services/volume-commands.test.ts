@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
@@ -103,6 +103,27 @@ test("removes an abandoned copy together with its exited containers", async () =
   expect(existsSync(world.path("w1", "db_data"))).toBe(false);
   expect(await getStates()).toEqual(["w2 chosen"]);
   expect((await cli("audit")).stdout).toMatch(/volume rm db_data .*node w1/);
+});
+
+test("reverts all volumes of a restore, also after an interruption, and keeps the replaced files", async () => {
+  for (const name of ["db_data", "wal", "db_data.before-2", "wal.before-2"]) {
+    await addCopy(name);
+    mkdirSync(world.path("w2", name, name));
+  }
+  const read = (...names: readonly string[]) => names.flatMap((name) => readdirSync(world.path("w2", name)));
+  const command = "volume revert db_data.before-2 --node w2";
+  expect(await cli("volume use db_data.before-2 --node w2")).toMatchObject(failure(command));
+  expect(await cli("volume revert db_data --node w2")).toMatchObject(failure("VOLUME.before-ID"));
+  await cli("service start -d db");
+  expect(await cli(command)).toMatchObject(failure("skein service stop db"));
+  await cli("service stop db");
+  expect((await cli(`${command} --dry-run`)).stdout).toContain("wal.before-2 to wal");
+  expect(read("db_data")).toEqual(["db_data"]);
+  vi.spyOn(world.node("w2").engine, "removeVolume").mockRejectedValueOnce(new Error("crash"));
+  expect(await cli(command)).toMatchObject(failure("repeat the command"));
+  expect(await cli(command)).toMatchObject({ exitCode: 0 });
+  expect(read("db_data", "wal", "db_data.before-2r")).toEqual(["db_data.before-2", "wal.before-2", "db_data"]);
+  expect((await cli("audit")).stdout).toContain("volume revert");
 });
 
 test("previews the removal of a node with data, and prompts only at a terminal", async () => {

@@ -3,6 +3,7 @@ import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
+import { volumeRevertQuery } from "../../../model/parse/volume-revert.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import {
   type DataRequest,
@@ -17,6 +18,7 @@ import type { ChannelHandlers, ChannelOpener } from "../../io/session/channels.t
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
 import { createMoveQueries } from "./queries.ts";
 import { removeVolume } from "./remove-volume.ts";
+import { revertVolumes } from "./revert-volumes.ts";
 import { MoveSource } from "./source.ts";
 import { MoveTarget } from "./target.ts";
 
@@ -65,6 +67,13 @@ export class VolumeMoveHandler {
         options.isRestoringVolume?.(request.name)
           ? ["a restore is writing to it"]
           : await removeVolume(options.engine, request),
+      ),
+      ...volumeRevertQuery.handle(async (request) =>
+        request.swaps.some(({ name }) => options.isRestoringVolume?.(name))
+          ? ["a restore is writing to it"]
+          : await this.#queue.run(volumeRevertQuery.topic, new AbortController().signal, () =>
+              revertVolumes(options.engine, request),
+            ),
       ),
       ...moveProgressQuery.handle(async (moveId) => this.#sources.get(moveId)?.source.progress ?? initialMoveProgress),
     };

@@ -1,8 +1,9 @@
-import { badRequest } from "../../../../base/error.ts";
+import { badRequest, getErrorMessage } from "../../../../base/error.ts";
 import type { ChangePreview } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { volumeRemovalQuery } from "../../../../model/parse/volume-removal.ts";
+import { volumeRevertQuery } from "../../../../model/parse/volume-revert.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { respondOk } from "../../../api/command-route.ts";
@@ -10,6 +11,7 @@ import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
 import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
+import { createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
 
 export async function handleRemoval(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const command = parseRemoval(manager, call);
@@ -20,9 +22,18 @@ export async function handleRemoval(manager: ManagerBackend, call: Call): Promis
   return respondOk();
 }
 
+export async function handleRevert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const change = parseRevert(manager, call);
+  // The command comes last, because it starts a refresh of the standby copy.
+  await sendRevert(manager, change, { isDryRun: false, signal: call.signal });
+  await manager.submit(change, call.signal);
+  return respondOk();
+}
+
 export async function handlePreview(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const change = parseChange(manager, call);
   if (change.kind === "removeVolume") await sendRemoval(manager, change, { isDryRun: true, signal: call.signal });
+  if (change.kind === "revertVolume") await sendRevert(manager, change, { isDryRun: true, signal: call.signal });
   return respondWithEffects(await manager.submit({ kind: "previewCopyChange", change }, call.signal));
 }
 
@@ -36,7 +47,8 @@ function parseChange(manager: ManagerBackend, call: Call): CopyChange {
   if (action === "use") return { kind: "useVolume", ...parseUseVolume(call, manager) };
   if (action === "forget") return { kind: "forgetVolume", ...parseForgetVolume(call, manager) };
   if (action === "remove") return parseRemoval(manager, call);
-  throw badRequest("action: must be use, forget or remove");
+  if (action === "revert") return parseRevert(manager, call);
+  throw badRequest("action: must be use, forget, revert or remove");
 }
 
 function parseRemoval(manager: ManagerBackend, call: Call): RemoveVolume {
@@ -64,4 +76,23 @@ async function sendRemoval(
   };
   const [obstacle] = await volumeRemovalQuery.send(client, request, signal);
   if (obstacle !== undefined) throw createRemovalError(copy, sanitizeText(obstacle));
+}
+
+function parseRevert(manager: ManagerBackend, call: Call): RevertVolume {
+  return { kind: "revertVolume", ...parseExistingCopy(call, manager) };
+}
+
+async function sendRevert(
+  manager: ManagerBackend,
+  command: RevertVolume,
+  { isDryRun, signal }: { readonly isDryRun: boolean; readonly signal: AbortSignal },
+): Promise<void> {
+  const swaps = planRevert(manager.view(), command);
+  const client = manager.queryClientOf(command.nodeId);
+  if (volumeRevertQuery.isUnsupportedBy(client))
+    throw createRevertError(command, "the node runs an older version: upgrade skeind there");
+  const [obstacle] = await volumeRevertQuery
+    .send(client, { swaps, isDryRun }, signal)
+    .catch((error: unknown) => [`${getErrorMessage(error)}; repeat the command before you start the service`]);
+  if (obstacle !== undefined) throw createRevertError(command, sanitizeText(obstacle));
 }

@@ -9,6 +9,7 @@ import {
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
+import { respondOk } from "../../../api/command-route.ts";
 import { describeTargetNode } from "../../../control/audit/describe.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
@@ -19,7 +20,8 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { describeStandbyOf } from "../../../volume/recovery.ts";
 import { requireRemovableCopy } from "../../../volume/removal.ts";
-import { handlePreview, handleRemoval, respondWithEffects } from "../api/copy-routes.ts";
+import { handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
+import { noteRevertedVolume, planRevert, type RevertVolume } from "./revert.ts";
 
 /* Removes the copies that moves and recoveries leave behind, and previews a user's decision about a copy. */
 
@@ -32,9 +34,10 @@ export interface RemoveVolume {
 
 export type CopyChange =
   | RemoveVolume
+  | RevertVolume
   | Extract<CoreCommand, { readonly kind: "useVolume" | "forgetVolume" | "removeNode" }>;
 
-type CopyCommand = RemoveVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
+type CopyCommand = RemoveVolume | RevertVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
 
 declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {
@@ -49,6 +52,14 @@ export const copyCommands: CommandTable<CopyCommand> = {
     // The node deletes the volume, and its next report drops the record.
     audit: { table: "volume", action: "volume rm", getDetails: describeTargetNode, isReadOnly: true },
     apply: (draft, command) => ({ id: requireRemovableCopy(draft, command).id, warnings: [] }),
+  },
+  revertVolume: {
+    routes: [
+      { method: "POST", path: "/skein/v1/volumes/:id/revert", role: "admin", handle: handleRevert, replay: respondOk },
+    ],
+    access: "admin",
+    audit: { table: "volume", action: "volume revert", getDetails: describeTargetNode, isReadOnly: true },
+    apply: noteRevertedVolume,
   },
   previewCopyChange: {
     // A preview has its own path, because an older leader would ignore a parameter and make the change.
@@ -82,6 +93,10 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
       `, which may have the only record of the last writes before the switch to ${getSuccessorHost(copy)}`;
     return [`delete the files of ${describeCopy(copy)}${hasOwnWrites || ""}`];
   }
+  if (change.kind === "revertVolume")
+    return planRevert(draft, change).map(
+      ({ name, from, to }) => `move the files of volume ${name} to ${to}, and the files of ${from} to ${name}`,
+    );
   const trial = createDraft(draft);
   if (change.kind === "removeNode") {
     checkAndRemoveNode(trial, change, context);

@@ -1,0 +1,76 @@
+import { precondition, type SkeinError } from "../../../../base/error.ts";
+import type { NodeId } from "../../../../base/id.ts";
+import type { CommandResult } from "../../../../model/cluster/command.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
+import { describeConflict, findBlocker } from "../../../../model/operation/overlap.ts";
+import type { RevertRequest } from "../../../../model/parse/volume-revert.ts";
+import { isRetiredCopy } from "../../../../model/volume/copy-state.ts";
+import { getRestoredVolume } from "../../../../model/volume/move-protocol.ts";
+import type { Context } from "../../../control/context.ts";
+import type { Draft } from "../../../store/draft.ts";
+import { createUserLookup, findMountingTasks, getAvailability, isDetached } from "../../../volume/copies.ts";
+import { applyStandbyEvent } from "../../../volume/standby-transitions.ts";
+
+/* Plans the return to the data that a restore, a move or a failover has kept in VOLUME.before-ID. */
+
+export interface RevertVolume {
+  readonly kind: "revertVolume";
+  readonly name: string;
+  readonly nodeId: NodeId;
+}
+
+export function createRevertError({ name }: RevertVolume, cause: string): SkeinError {
+  return precondition(`failed to revert to volume ${name}: ${cause}`);
+}
+
+/** Includes all volumes that the same operation has kept, because their data belongs together. */
+export function planRevert(view: View, command: RevertVolume): RevertRequest["swaps"] {
+  const original = getRestoredVolume(command.name);
+  if (original === undefined)
+    throw createRevertError(command, 'specify a volume named VOLUME.before-ID from "skein volume ls"');
+  const suffix = command.name.slice(original.length);
+  return [...view.volumes()]
+    .filter(({ name, nodeId }) => nodeId === command.nodeId && name.endsWith(suffix))
+    .map((kept) => {
+      const name = kept.name.slice(0, -suffix.length);
+      const problem = findRevertProblem(view, kept, name);
+      if (problem !== undefined) throw createRevertError(command, problem);
+      // A repeated request must choose the same name.
+      return { name, from: kept.name, to: `${kept.name}r` };
+    });
+}
+
+function findRevertProblem(view: View, kept: Volume, name: string): string | undefined {
+  const { hostname, nodeId } = kept;
+  if (getAvailability(view, kept) !== "available") return `node ${hostname} is not ready: retry when it is back`;
+  const copy = view.volume(volumeId(nodeId, name));
+  if (copy === undefined || isRetiredCopy(copy) || isDetached(view, copy))
+    return `${hostname} does not have the current copy of volume ${name}: first move the service there, or select that node with "skein volume use"`;
+  const findUsers = createUserLookup(view);
+  const [mounter] = findUsers(kept);
+  if (mounter !== undefined) return `service ${mounter.spec.Name} mounts volume ${kept.name}: remove that mount first`;
+  for (const service of findUsers(copy)) {
+    const blocker = findBlocker(view, service, { kind: "restore" });
+    if (blocker !== undefined) return describeConflict(blocker);
+  }
+  // A service that is not stopped could start a task between the two renames.
+  const running = findUsers(copy).filter(({ spec }) => !isStopped(spec) && (spec.Mode.Replicated?.Replicas ?? 0) > 0);
+  const names = new Set([
+    ...running.map(({ spec }) => spec.Name),
+    ...findMountingTasks(view, copy).map((task) => task.serviceName),
+  ]);
+  return names.size === 0
+    ? undefined
+    : `volume ${name} is in use: first run "skein service stop ${[...names].join(" ")}"`;
+}
+
+/** Records a revert that the node has completed. */
+export function noteRevertedVolume(draft: Draft, { name, nodeId }: RevertVolume, { now }: Context): CommandResult {
+  const original = getRestoredVolume(name) ?? name;
+  for (const standby of [...draft.standbys()])
+    if (standby.from === nodeId && standby.volumes.includes(original))
+      applyStandbyEvent(draft, standby, { kind: "restore" }, now);
+  return { id: volumeId(nodeId, original), warnings: [] };
+}
