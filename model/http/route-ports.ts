@@ -2,12 +2,14 @@ import { omit } from "../../base/collections.ts";
 import type { View } from "../cluster/view.ts";
 import { inferRoutePorts } from "../compat/services.ts";
 import { getServiceSettings } from "../labels/settings.ts";
-import { getRequestedService, isHeld } from "../release/hold.ts";
+import { canaryLabels } from "../release/canary.ts";
+import { getRequestedService, isCanaryPhase, isHeld } from "../release/hold.ts";
 import type { ConfiguredService, Service } from "../service/service.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
+import { isReady, selectBackends } from "../task/backends.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
-import { isDesiredAlive, isLive, isTerminal, type Task } from "../task/task.ts";
+import { isLive, isTerminal, type Task } from "../task/task.ts";
 import type { HttpRoute } from "./route.ts";
 
 type RoutePort = Pick<HttpRoute, "name" | "port">;
@@ -53,15 +55,20 @@ export function findFallbackPort(service: Service, route: HttpRoute, task: Task)
   return isSame({ ...previous, port: route.port }, route) ? previous.port : undefined;
 }
 
-export function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
-  return tasks
-    .filter(isReadyBackend)
-    .filter((task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined)
-    .length;
+/** Returns the tasks that the proxies use for the route. The preview route is an ordinary route except during a canary update. */
+export function selectRouteTasks(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly Task[] {
+  const isPreview =
+    isHeld(service) &&
+    isCanaryPhase(service.updateStatus.hold) &&
+    route.name === service.spec.Labels[canaryLabels.previewRoute];
+  return isPreview ? tasks.filter((task) => isReady(task) && task.canary !== undefined) : selectBackends(tasks);
 }
 
-function isReadyBackend(task: Task): boolean {
-  return task.status.state === "running" && isDesiredAlive(task) && !task.away;
+export function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
+  return selectRouteTasks(service, route, tasks)
+    .filter(isReady)
+    .filter((task) => !isRouteClosed(service, route, task) || findFallbackPort(service, route, task) !== undefined)
+    .length;
 }
 
 /** Returns `after` with the route ports of all older specs that still have tasks. Call this for every change of spec. */

@@ -68,6 +68,15 @@ const getShopRoutes = () => list({ stack: ["shop"] });
 const listProblems = (now = sample.at) => findProblems(endpoint.manager.view(), now);
 
 describe("the route list", () => {
+  test.each([{ release: {}, run: {} }, { canary: "standby" }])(
+    "does not count a task without traffic: %j",
+    async (role) => {
+      const service = endpoint.manager.view().serviceByName("shop_web");
+      endpoint.manager.put("task", sample.task("shop2", service, { nodeId: asId("n1"), ...role }));
+      expect(await getShopRoutes()).toMatchObject([{ ReadyBackends: 1 }]);
+    },
+  );
+
   test("lets read-only users see the routes and certificates of their stack, but not the private keys", async () => {
     putCertificate(60);
     putService("shop", {

@@ -5,14 +5,11 @@ import { listRouteReferences, type RouteReference } from "../../../../model/http
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
-import type { HttpRoute } from "../../../../model/http/route.ts";
-import { findFallbackPort, getTaskPort, isRouteClosed } from "../../../../model/http/route-ports.ts";
+import { findFallbackPort, getTaskPort, isRouteClosed, selectRouteTasks } from "../../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
-import { canaryLabels } from "../../../../model/release/canary.ts";
-import { isCanaryPhase, isHeld } from "../../../../model/release/hold.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { isReady, selectBackends } from "../../../../model/task/backends.ts";
+import { selectBackends } from "../../../../model/task/backends.ts";
 import { compareByAddress, toBackends } from "../../../assign/shared-items.ts";
 import { getRoutes } from "../../../store/routes.ts";
 
@@ -64,15 +61,9 @@ function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileIte
 function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
   const allTasks = [...view.tasksOfService(id)];
-  const tasks = selectBackends(allTasks);
-  const canaries = allTasks.filter((task) => isReady(task) && task.canary !== undefined);
-  // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
-  // route.
-  const isPreview = ({ name }: HttpRoute): boolean =>
-    isHeld(service) && isCanaryPhase(service.updateStatus.hold) && name === spec.Labels[canaryLabels.previewRoute];
   const routes = getRoutes(service).map((route) => ({
     ...toAssignedRoute(route),
-    backends: (isPreview(route) ? canaries : tasks)
+    backends: selectRouteTasks(service, route, allTasks)
       .flatMap((task) => {
         // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
         const isUsable = task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task);
@@ -83,7 +74,9 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
       .sort(compareByAddress),
   }));
   const replicas =
-    spec.Mode.Replicated === undefined ? Math.max(1, tasks.length) : (spec.Mode.Replicated.Replicas ?? 1);
+    spec.Mode.Replicated === undefined
+      ? Math.max(1, selectBackends(allTasks).length)
+      : (spec.Mode.Replicated.Replicas ?? 1);
   return {
     kind: "routes",
     serviceId: id,
