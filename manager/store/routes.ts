@@ -120,12 +120,12 @@ export function findReferencedSecretOrConfig(
 }
 
 /** Returns the labels of the other services whose routes match a host of this service, or of its `next` spec. */
-export function listHostSharers(view: IndexedView, own: Service, next?: ServiceSpec): readonly Labels[] {
+export function listHostSharers(view: IndexedView, own: Service | undefined, next?: ServiceSpec): readonly Labels[] {
   const names = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])].flatMap(({ hosts }) =>
     hosts.flatMap((host) => [host, getCoveringWildcard(host) ?? host]),
   );
   const services = new Set([...new Set(names)].flatMap((name) => view.find("service", "host", name)));
-  return [...services].filter(({ id }) => id !== own.id).map(({ spec }) => spec.Labels);
+  return [...services].filter(({ id }) => id !== own?.id).map(({ spec }) => spec.Labels);
 }
 
 /** Whether any service has a route. */
