@@ -1,31 +1,26 @@
-import type { RouteOptions } from "../model/http/route-options.ts";
 import { getCheckerLinkFile } from "./password-check.ts";
 import { getStripPatterns } from "./path-patterns.ts";
 import type { AuthTarget, ProxyRoute } from "./proxy-state.ts";
+import { getStaticOptions, type StaticOptions } from "./runtime-options.ts";
 
 /** The backend settings of a route that require a reload, because HAProxy's runtime API cannot change them. */
 export interface BackendRules {
   readonly lines: readonly string[];
   /** Set if the route requires basic authentication. See `password-check.ts`. */
   readonly checkerLinkFile?: string;
-  readonly maintenancePage?: string;
   /** The file is named after the route, because an old worker still reads it after a reload has renamed the backends. */
   readonly errorPage?: { readonly file: string; readonly html: string };
-  readonly options?: RouteOptions;
+  readonly options?: StaticOptions;
   readonly authTarget?: AuthTarget;
 }
 
-const defaultMaintenancePage =
-  '<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>Down for maintenance</title>' +
-  '<body style="font-family:system-ui,sans-serif;text-align:center;padding:4em 1em"><h1>Down for maintenance</h1>' +
-  "<p>Please try again in a few minutes.</p></body></html>\n";
-
 /**
- * Returns the backend rules for a route. A route without options needs no rules, so it can use any spare backend
+ * Returns the backend rules for a route. A route without static options needs no rules, so it can use any spare backend
  * without a reload.
  */
 export function getBackendRules(route: ProxyRoute): BackendRules {
-  const { users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2, options, authTarget } = route;
+  const { users, redirectTo, stripPath, path, isSticky, isHttp2, authTarget } = route;
+  const options = getStaticOptions(route);
   const lines: string[] = [];
   if (redirectTo !== undefined) {
     lines.push(`http-request redirect prefix %[var(txn.scheme)]://${redirectTo} code 308`);
@@ -58,7 +53,6 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   return {
     lines,
     ...(users !== undefined && { checkerLinkFile: getCheckerLinkFile(route.id) }),
-    ...(maintenancePage !== undefined && { maintenancePage: maintenancePage || defaultMaintenancePage }),
     ...(route.errorPage !== undefined && {
       errorPage: { file: `${getCheckerLinkFile(route.id).replace(/link$/, "error")}.html`, html: route.errorPage },
     }),

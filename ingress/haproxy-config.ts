@@ -1,13 +1,12 @@
 import { getAllowListFile } from "./allow-list.ts";
-import { bodyLimitScriptFile } from "./body-limit.ts";
+import { bodyLimitSharedLine } from "./body-limit.ts";
 import { renderClientRules } from "./client-rules.ts";
-import { forwardAuthScriptFile, renderAuthFrontendLines, renderForwardAuthRules } from "./forward-auth.ts";
+import { renderAuthFrontendLines, renderForwardAuthRules } from "./forward-auth.ts";
 import type { Backend, Layout } from "./layout.ts";
 import {
   maxRetries,
   noResponseBackendRules,
   noResponseFrontendRules,
-  noResponseScriptFile,
   noResponseSharedRules,
   responseTimeoutMs,
 } from "./no-response.ts";
@@ -17,7 +16,7 @@ import {
   renderErrorPageRules,
   renderForwardingRules,
 } from "./option-rules.ts";
-import { passwordCache, passwordScriptFile, renderPasswordCacheLines, renderPasswordRules } from "./password-check.ts";
+import { passwordCache, renderPasswordCacheLines, renderPasswordRules } from "./password-check.ts";
 import {
   ambiguousPathPattern,
   challengePattern,
@@ -27,9 +26,11 @@ import {
   pathReplacements,
 } from "./path-patterns.ts";
 import type { ProxyState } from "./proxy-state.ts";
+import { listRatePeriods, localPeer, renderPeerLines } from "./rate-limit.ts";
 import { rejectedUploadRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
+import { getStaticOptions, maintenanceRule, renderOptionLookupRules } from "./runtime-options.ts";
 import { upgradeTable } from "./statistics.ts";
 import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-guard.ts";
 
@@ -39,8 +40,10 @@ import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-g
  */
 
 export interface ConfigOptions {
-  /** The directory that contains the route map, the certificates and the maintenance pages. */
+  /** The directory that contains the route map, the certificates and the error pages. */
   readonly configDirectory: string;
+  /** The names of the Lua scripts in that directory. */
+  readonly scriptFiles: readonly string[];
   readonly runtimeSocket: string;
   /** The addresses to listen on. An IPv6 address is written without brackets. */
   readonly addresses: readonly string[];
@@ -106,20 +109,16 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni`;
   const mapFile = `${configDirectory}/${routeMapFile}`;
   const hasPasswords = state.routes.some(({ users }) => users !== undefined);
-  const routeOptions = state.routes.flatMap((route) => route.options ?? []);
+  const routeOptions = state.routes.flatMap((route) => getStaticOptions(route) ?? []);
   const hasForwardAuth = routeOptions.some(({ forwardAuth }) => forwardAuth !== undefined);
   // A large body fills the buffer, so the room for the headers of route options has to be reserved. Reserve no more than
   // necessary, because HAProxy copies a whole buffer twice for each repeatable request of every route.
   const optionHeaderBytes = routeOptions.reduce((bytes, route) => Math.max(bytes, getAddedHeaderBytes(route)), 0);
-  const scripts = [
-    noResponseScriptFile,
-    ...(routeOptions.some(({ maxBodyBytes }) => maxBodyBytes !== undefined) ? [bodyLimitScriptFile] : []),
-    ...(hasForwardAuth ? [forwardAuthScriptFile] : []),
-    ...(hasPasswords ? [passwordScriptFile] : []),
-  ];
+  const optionRules = renderOptionLookupRules(state.routes, mapFile);
   return [
     renderSection("global", [
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
+      `localpeer ${localPeer}`,
       `maxconn ${maxConnections}`,
       ...(routeOptions.length === 0
         ? [`tune.bufsize ${bufferBytes}`]
@@ -144,9 +143,10 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "ssl-load-extra-files none",
       // Never use `lua-load`. Before version 2.6.17, a filter changes the shared Lua state without its lock, which crashes
       // HAProxy under load.
-      ...scripts.map((file) => `lua-load-per-thread ${configDirectory}/${file}`),
+      ...options.scriptFiles.map((file) => `lua-load-per-thread ${configDirectory}/${file}`),
     ]),
     renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
+    renderSection(`peers ${localPeer}`, renderPeerLines(configDirectory, listRatePeriods(state.routes))),
     renderSection("defaults", defaultLines),
     renderSection("frontend ingress", [
       bind(httpPort),
@@ -164,6 +164,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...renderRoutingRules(state, mapFile),
       ...noResponseFrontendRules,
       ...uploadFrontendRules,
+      ...optionRules,
       ...upgradeTable.frontendRules,
       "use_backend %[var(txn.backend)]",
       "default_backend not-found",
@@ -173,6 +174,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
           logFormat,
           ...renderAuthFrontendLines(configDirectory, mapFile),
           ...noResponseFrontendRules,
+          ...optionRules,
           "use_backend %[var(txn.backend)]",
         ])
       : "",
@@ -187,7 +189,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
     renderSection(`backend ${uploadTable.name}`, [uploadTable.line]),
     renderSection(`backend ${upgradeTable.name}`, [upgradeTable.line]),
     // Every condition in a backend makes HAProxy load all later backends more slowly, so share rules where possible.
-    renderSection("defaults routes", [...defaultLines, ...noResponseSharedRules]),
+    renderSection("defaults routes", [...defaultLines, bodyLimitSharedLine, ...noResponseSharedRules]),
   ].join("");
 }
 
@@ -275,8 +277,7 @@ const taskOptions = [
 
 function renderBackend(backend: Backend, configDirectory: string): string {
   const { name, routeId = "", rules, slots } = backend;
-  const { lines, checkerLinkFile, maintenancePage, options = {}, authTarget, errorPage } = rules;
-  const page = `${configDirectory}/${getPageFile(backend)}`;
+  const { lines, checkerLinkFile, options = {}, authTarget, errorPage } = rules;
   return renderSection(`backend ${name} from routes`, [
     `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
     ...(errorPage === undefined ? [] : renderErrorPageRules(`${configDirectory}/${errorPage.file}`)),
@@ -285,11 +286,7 @@ function renderBackend(backend: Backend, configDirectory: string): string {
     ...(options.forwardAuth === undefined
       ? []
       : renderForwardAuthRules(configDirectory, routeId, options.forwardAuth, authTarget)),
-    ...(maintenancePage === undefined
-      ? []
-      : [
-          `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
-        ]),
+    maintenanceRule,
     ...renderForwardingRules(options),
     ...lines,
     ...uploadBackendRules,
@@ -300,10 +297,6 @@ function renderBackend(backend: Backend, configDirectory: string): string {
     ),
     ...renderDelayBackendLines(backend, configDirectory),
   ]);
-}
-
-export function getPageFile({ name }: Backend): string {
-  return `${name}.html`;
 }
 
 function renderSection(title: string, lines: readonly string[]): string {

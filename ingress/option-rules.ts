@@ -1,7 +1,9 @@
-import type { Header, RouteOptions } from "../model/http/route-options.ts";
-import { renderBodyLimitRules } from "./body-limit.ts";
+import type { Header } from "../model/http/route-options.ts";
+import { bodyLimitBackendRules } from "./body-limit.ts";
+import { rateBackendRules } from "./rate-limit.ts";
+import { type StaticOptions, timeoutRule } from "./runtime-options.ts";
 
-/* Renders the options of a route as rules of its backend, so that they cost the other routes nothing. */
+/* Renders the static options of a route as rules of its backend, so that they cost the other routes nothing. */
 
 /** HAProxy matches these types as prefixes. "text/" would also compress event streams, which delays their events. */
 const compressedTypes = [
@@ -22,38 +24,47 @@ const compressionLines = [
 ];
 
 /** Returns the rules that run before authentication. The rate limit thus also protects the password check. */
-export function renderAdmissionRules({ corsOrigins, rateLimit, maxBodyBytes }: RouteOptions): readonly string[] {
+export function renderAdmissionRules({ corsOrigins }: StaticOptions): readonly string[] {
   return [
     // Check the origin first, so that a script can read the status of a rejected request.
     ...(corsOrigins === undefined ? [] : renderOriginRules(corsOrigins)),
-    ...(rateLimit === undefined ? [] : renderRateLimitRules(rateLimit.requests, rateLimit.periodMs)),
-    ...(maxBodyBytes === undefined ? [] : renderBodyLimitRules(maxBodyBytes)),
+    ...rateBackendRules,
+    ...bodyLimitBackendRules,
     // Browsers send a preflight request without credentials.
     ...(corsOrigins === undefined ? [] : [preflightRule]),
   ];
 }
 
 /** Returns the rules that run after authentication. */
-export function renderForwardingRules(options: RouteOptions): readonly string[] {
-  const { requestHeaders = [], responseHeaders = [], compress, timeoutMs } = options;
+export function renderForwardingRules(options: StaticOptions): readonly string[] {
+  const { requestHeaders = [], responseHeaders = [], compress } = options;
   return [
     ...requestHeaders.flatMap((header) => [
       renderDeleteRule(header.name),
       ...(header.value === "" ? [] : [`http-request ${renderSetAction(header)}`]),
     ]),
-    // Unlike `http-response` rules, these rules also apply to the responses of the proxy itself.
-    ...responseHeaders.map(
-      (header) => `http-after-response ${header.value === "" ? `del-header ${header.name}` : renderSetAction(header)}`,
-    ),
+    ...responseHeaders.map(renderResponseHeaderRule),
     ...(compress === true ? compressionLines : []),
-    ...(timeoutMs === undefined
-      ? []
-      : [`timeout server ${timeoutMs}ms`, `http-request set-var(txn.timeout) int(${timeoutMs})`]),
+    timeoutRule,
   ];
 }
 
+/** Matches the lowercase names of the headers that override Cache-Control in a CDN or another shared cache. */
+export const cdnHeaderPattern = /^(.*cdn-cache-control|surrogate-control|edge-control|x-accel-expires)$/;
+
+function renderResponseHeaderRule(header: Header): string {
+  const name = header.name.toLowerCase();
+  const action = header.value === "" ? `del-header ${header.name}` : renderSetAction(header);
+  // Unlike `http-response` rules, this rule also applies to the responses of the proxy itself.
+  if (name !== "cache-control" && name !== "expires" && !cdnHeaderPattern.test(name))
+    return `http-after-response ${action}`;
+  // A cached error or redirect to the sign-in page would outlast its cause, such as a 404 during a rolling update.
+  const allowsCaching = !/no-store|no-cache/i.test(header.value) && /^$|public|[1-9]/i.test(header.value);
+  return `http-response ${action}${allowsCaching ? " if { status lt 400 } !{ var(txn.auth) -m str denied }" : ""}`;
+}
+
 /** Returns an upper bound for the size of the headers that the options add to a message, in whole KiB. */
-export function getAddedHeaderBytes({ requestHeaders = [], responseHeaders = [], forwardAuth }: RouteOptions): number {
+export function getAddedHeaderBytes({ requestHeaders = [], responseHeaders = [], forwardAuth }: StaticOptions): number {
   // The authentication service can return long tokens.
   if (forwardAuth !== undefined) return 16_384;
   // HAProxy needs 8 bytes for each header. CORS and compression add less than 1 KiB.
@@ -111,17 +122,5 @@ function renderOriginRules(origins: readonly string[]): readonly string[] {
           `http-after-response add-header Access-Control-Allow-Credentials true if ${hasAllowedOrigin}`,
           "http-after-response add-header Vary Origin",
         ]),
-  ];
-}
-
-/** Counts only the accepted requests. Otherwise, a client that keeps retrying would never be served again. */
-function renderRateLimitRules(requests: number, periodMs: number): readonly string[] {
-  const response = `content-type text/plain string "429 Too Many Requests\\n" hdr Retry-After ${Math.ceil(periodMs / 1_000)}`;
-  return [
-    `stick-table type ipv6 size 100k expire ${2 * periodMs}ms store gpc0,gpc0_rate(${periodMs}ms)`,
-    // An IPv6 client usually has a whole /64 subnet.
-    "http-request track-sc0 var(txn.client),ipmask(32,64)",
-    `http-request return status 429 ${response} if { sc0_gpc0_rate ge ${requests} }`,
-    "http-request sc-inc-gpc0(0)",
   ];
 }

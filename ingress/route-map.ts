@@ -1,6 +1,7 @@
 import { getAuthKey, getCheckEntry } from "./forward-auth.ts";
 import type { Backend } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
+import { getOptionEntries, optionKeyPrefix } from "./runtime-options.ts";
 
 /**
  * Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's
@@ -23,9 +24,11 @@ export function createRouteMap(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
   const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
-  for (const { id, hosts, path, isHttps, usesAcme } of routes) {
+  for (const route of routes) {
+    const { id, hosts, path, isHttps, usesAcme } = route;
     const backend = backends.get(id);
     if (backend === undefined) continue;
+    Object.assign(map, getOptionEntries(route, backend));
     for (const host of hosts) {
       const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
       // Add an HTTPS entry even for a route without TLS. Otherwise, an HTTPS request for this path would match another
@@ -47,16 +50,28 @@ export function createRouteMap(
   return map;
 }
 
-/** Returns the runtime API commands that turn one map into the other. Entries are added before any are deleted. */
-export function diffRouteMaps(file: string, before: RouteMap, after: RouteMap): readonly string[] {
-  const changedEntries = Object.entries(after).filter(([key, backend]) => before[key] !== backend);
+interface MapCommands {
+  /** Run these commands before all other changes, so that no request bypasses a new limit or maintenance page. */
+  readonly setOptions: readonly string[];
+  /** Adds entries before it deletes any, and deletes options last. */
+  readonly rest: readonly string[];
+}
+
+/** Returns the runtime API commands that turn one map into the other. */
+export function diffRouteMaps(file: string, before: RouteMap, after: RouteMap): MapCommands {
+  const changedKeys = Object.keys(after).filter((key) => before[key] !== after[key]);
   const removedKeys = Object.keys(before).filter((key) => after[key] === undefined);
-  return [
-    ...changedEntries.map(
-      ([key, backend]) => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${backend}`,
-    ),
-    ...removedKeys.map((key) => `del map ${file} ${key}`),
-  ];
+  const isOption = (key: string): boolean => key.startsWith(optionKeyPrefix);
+  const put = (key: string): string => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${after[key]}`;
+  const remove = (key: string): string => `del map ${file} ${key}`;
+  return {
+    setOptions: changedKeys.filter(isOption).map(put),
+    rest: [
+      ...changedKeys.filter((key) => !isOption(key)).map(put),
+      ...removedKeys.filter((key) => !isOption(key)).map(remove),
+      ...removedKeys.filter(isOption).toReversed().map(remove),
+    ],
+  };
 }
 
 export function formatRouteMap(map: RouteMap): string {

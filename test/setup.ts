@@ -28,6 +28,7 @@ const forAll = [
   requirements.attr,
   requirements.curl,
   requirements.pebble,
+  requirements.luacheck,
   requirements.knot,
   requirements.ssh,
   requirements.sshd,

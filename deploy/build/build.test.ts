@@ -149,3 +149,9 @@ function listLoadedSources(file: string, seen = new Set<string>()): readonly str
   const next = [...text.matchAll(/^(?:(?:const|let) \S+ = )?require\("(\.[^"]+)"\)/gm)].map(([, path = ""]) => path);
   return [...own, ...next.flatMap((path) => listLoadedSources(join(dirname(file), path), seen))];
 }
+
+test("the built daemon contains the proxy's Lua scripts", async () => {
+  const module = join(built, "ingress/io/proxy.cjs");
+  await run([process.execPath, module]);
+  expect(readFileSync(module, "utf8")).toContain("core.register_filter(");
+});

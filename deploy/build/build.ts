@@ -64,6 +64,13 @@ async function bundle(
           handler: () => release && `export const releaseSettings = ${JSON.stringify(release)};`,
         },
       },
+      {
+        name: "lua-sources",
+        load: {
+          filter: { id: /\/ingress\/io\/lua-sources\.ts$/ },
+          handler: async (id) => `export const luaSources = ${JSON.stringify((await import(id)).luaSources)};`,
+        },
+      },
     ],
     onLog: (_level, { message }) => {
       throw new Error(message);

@@ -230,3 +230,29 @@ test.each([
   expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1\.1 200 /);
   expect(checks).toMatchObject([{ url: "/check?a=%20", headers: { host: "sso.site.test" } }]);
 });
+
+test("sends the cookies that the service renews to the browser, and keeps them out of shared caches", async () => {
+  const site = new OptionSite("HTTP/1.1");
+  const cookies = [0, 1, 2].map(
+    (part) => `session_${part}=${"a".repeat(4_000)}; Expires=Fri, 01 Jan 2100 00:00:00 GMT`,
+  );
+  const sso = await startTask("sso", ({ headers }, response) => {
+    const renewed = { "/unchanged": [], "/too-large": [...cookies, ...cookies] }[headers["x-forwarded-uri"]] ?? cookies;
+    response.writeHead(204, { "set-cookie": renewed }).end();
+  });
+  const caching = { "cache-control": "public, max-age=60", "cdn-cache-control": "max-age=60" };
+  const web = await startTask("web", ({ url, socket }, response) => {
+    if (url === "/crash") return void socket.destroy();
+    response.writeHead(200, { ...caching, ...(url === "/sign-out" && { "Set-Cookie": "session_0=" }) });
+    response.end(Buffer.alloc(200_000));
+  });
+  await site.deploy({ web: { keys, tasks: [web] }, sso: { tasks: [sso] } });
+  const getHeaders = async (path: string) => (await site.send(`web${path}`, { method: "POST" })).headers;
+  const renewed = await getHeaders("/");
+  expect(renewed).toMatchObject({ "set-cookie": cookies, "cache-control": "private, max-age=60" });
+  expect(renewed).not.toHaveProperty("cdn-cache-control");
+  expect(await getHeaders("/crash")).toMatchObject({ "set-cookie": cookies });
+  expect((await getHeaders("/sign-out"))["set-cookie"]).toEqual(["session_0=", ...cookies.slice(1)]);
+  for (const headers of [await getHeaders("/unchanged"), await getHeaders("/too-large")])
+    expect([headers["set-cookie"], headers]).toMatchObject([undefined, caching]);
+});

@@ -1,9 +1,10 @@
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { repositoryRoot } from "../../deploy/lab/plan.ts";
 import { copyHaproxy } from "../../deploy/setup/debian-haproxy.ts";
 import { attempt, run } from "../../deploy/tools/command.ts";
+import { sendCommand } from "./runtime-api.ts";
 import { clients } from "./test/clients.ts";
 import { createCertificate, createProxy, createRoute, startTask } from "./test/harness.ts";
 
@@ -33,6 +34,7 @@ const requestMix = [
   { method: "POST", path: "/sso", body, headers: { cookie: "valid" }, status: 200 },
   { method: "GET", path: "/sso", status: 403 },
   { method: "POST", path: "/limit", body, status: 200 },
+  { method: "GET", path: "/closed", status: 503 },
 ];
 
 describe.each(builds)("HAProxy from $name", ({ install }) => {
@@ -55,6 +57,25 @@ describe.each(builds)("HAProxy from $name", ({ install }) => {
     expect(code, stdout + stderr).toBe(0);
   });
 
+  test("keeps the rate counters across reloads that rename the backends", async () => {
+    const { apply, get, getWorkerPid, options } = createProxy({ binary });
+    const tasks = [await startTask("web")];
+    const limited = [1, 7].map((hours) =>
+      createRoute(`h${hours}.test`, tasks, { options: { rateLimit: { requests: 2, periodMs: hours * 3_600_000 } } }),
+    );
+    // The two lowest flags mean that the worker has received the tables, or no longer waits for them.
+    const readFlags = async () =>
+      Number(/flags=(\S+)/.exec(await sendCommand(`${options.directory}/run/runtime.sock`, "show peers"))?.[1]) & 3;
+    const pids = new Set<number>();
+    for (const [index, status] of [200, 200, 429].entries()) {
+      await apply(limited.toSpliced(index, 0, createRoute("other.test", tasks, { errorPage: `page ${index}` })));
+      pids.add(getWorkerPid());
+      await expect.poll(readFlags, { timeout: 30_000 }).toBe(3);
+      for (const { hosts } of limited) expect((await get(`http://${hosts[0]}/`)).status).toBe(status);
+    }
+    expect(pids.size).toBe(3);
+  });
+
   test("responds correctly under load on several threads with every script enabled", async () => {
     const { apply, proxy, address, options } = createProxy({ binary, threads: 2 });
     const tasks = [await startTask("web", (incoming, response) => incoming.resume().on("end", () => response.end()))];
@@ -66,7 +87,8 @@ describe.each(builds)("HAProxy from $name", ({ install }) => {
     const routes = [
       { path: "/" },
       { path: "/password", users: [`ops:${hash}`] },
-      { path: "/limit", options: { maxBodyBytes: 1_000 } },
+      { path: "/limit", options: { maxBodyBytes: 1_000, rateLimit: { requests: loadRequests, periodMs: 1_000 } } },
+      { path: "/closed", maintenancePage: "" },
       {
         id: "app/sso",
         path: "/sso",
@@ -77,9 +99,6 @@ describe.each(builds)("HAProxy from $name", ({ install }) => {
     expect(
       await apply([...routes, createRoute("sso.test", [sso], { id: "sso/web" })], { certificates: [certificate] }),
     ).toEqual([]);
-    const config = readFileSync(`${options.directory}/config/haproxy.cfg`, "utf8");
-    const scripts = readdirSync(`${options.directory}/config`).filter((file) => file.endsWith(".lua"));
-    expect(scripts.filter((file) => !config.includes(file))).toEqual([]);
 
     // HAProxy 2.4 offers no HTTP/2. The gRPC client sends no length, so the script has to count the body.
     const protocols = ["HTTP/1.1", "HTTP/2", "gRPC"] as const;

@@ -11,21 +11,17 @@ import {
   writeFileSync,
 } from "node:fs";
 import { formatAllowList, getAllowListFile } from "../allow-list.ts";
-import { bodyLimitScript, bodyLimitScriptFile } from "../body-limit.ts";
-import { forwardAuthScript, forwardAuthScriptFile } from "../forward-auth.ts";
-import {
-  certificateListFile,
-  formatCertificateEntry,
-  getPageFile,
-  renderBackends,
-  routeMapFile,
-} from "../haproxy-config.ts";
+import { certificateListFile, formatCertificateEntry, renderBackends, routeMapFile } from "../haproxy-config.ts";
 import type { Layout } from "../layout.ts";
-import { noResponseScript, noResponseScriptFile } from "../no-response.ts";
-import { passwordScript, passwordScriptFile } from "../password-check.ts";
 import type { ProxyCertificate } from "../proxy-state.ts";
 import { formatRouteMap, type RouteMap } from "../route-map.ts";
 import type { HaproxyProcessOptions } from "./haproxy-process.ts";
+import { luaSources } from "./lua-sources.ts";
+
+/** The Lua scripts by file name. The name contains a digest, so that an upgrade that changes a script reloads the proxy. */
+export const scripts: ReadonlyMap<string, string> = new Map(
+  Object.entries(luaSources).map(([name, source]) => [`${name}-${hash("sha256", source).slice(0, 12)}.lua`, source]),
+);
 
 /** A complete HAProxy configuration, without the private keys. */
 export interface Snapshot {
@@ -84,14 +80,9 @@ export class ProxyFiles {
       files.set(`${directory}/${getAllowListFile(backend)}`, formatAllowList(backend));
       const { errorPage } = backend.rules;
       if (errorPage !== undefined) files.set(`${directory}/${errorPage.file}`, errorPage.html);
-      if (backend.rules.maintenancePage !== undefined)
-        files.set(`${directory}/${getPageFile(backend)}`, backend.rules.maintenancePage);
     }
-    files.set(`${directory}/${passwordScriptFile}`, passwordScript);
+    for (const [file, source] of scripts) files.set(`${directory}/${file}`, source);
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
-    files.set(`${directory}/${noResponseScriptFile}`, noResponseScript);
-    files.set(`${directory}/${bodyLimitScriptFile}`, bodyLimitScript);
-    files.set(`${directory}/${forwardAuthScriptFile}`, forwardAuthScript);
     files.set(this.configFile, frontend + renderBackends(layout, directory));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
     this.#usedPaths = new Set(files.keys());

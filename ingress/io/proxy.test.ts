@@ -80,7 +80,7 @@ test("keeps WebSockets open and serves every request while changes to other rout
   });
   const pids = new Set();
   for (let reload = 0; reload < 5; reload += 1) {
-    await apply([createRoute("other.test", [task], { maintenancePage: `back at ${reload}` }), chat]);
+    await apply([createRoute("other.test", [task], { errorPage: `back at ${reload}` }), chat]);
     pids.add(getWorkerPid());
   }
   isDone = true;

@@ -36,11 +36,11 @@ import { type DownNode, findFrozenTasks } from "./frozen-node.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { HaproxyUpdates } from "./haproxy-updates.ts";
 import { PasswordCheckers } from "./password-checkers.ts";
-import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
+import { type AppliedSnapshot, ProxyFiles, type Snapshot, scripts } from "./proxy-files.ts";
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 
 export interface ProxyOptions
-  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
+  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket" | "scriptFiles">,
     Pick<HaproxyProcessOptions, "binary" | "user" | "hangTimeoutMs" | "log"> {
   /**
    * The directory for the proxy's files. It should be on a memory-backed file system, and HAProxy's user must have
@@ -277,13 +277,13 @@ export class IngressProxy {
       const loaded = new Map(Object.entries(applied.certificates));
       const steps = this.#listCertificateSteps(state.certificates, snapshot, loaded);
       for (const put of steps.puts.slice(0, certificateBatchSize)) await put();
-      const mapCommands = diffRouteMaps(
+      const { setOptions, rest } = diffRouteMaps(
         `${this.#files.configDirectory}/${routeMapFile}`,
         applied.routeMap,
         snapshot.routeMap,
       );
       const allowCommands = diffAllowLists(this.#files.configDirectory, applied.layout, change.layout);
-      await runCommands(socket, [...allowCommands, ...change.enable, ...mapCommands, ...change.disable]);
+      await runCommands(socket, [...setOptions, ...allowCommands, ...change.enable, ...rest, ...change.disable]);
       for (const remove of steps.deletions.slice(0, certificateBatchSize)) await remove();
       for (const step of [steps.puts, steps.deletions].flatMap((list) => list.slice(certificateBatchSize))) {
         if (isSuperseded()) break;
@@ -410,6 +410,7 @@ export class IngressProxy {
     const paths = {
       configDirectory: this.#files.configDirectory,
       runtimeSocket: this.#process.runtimeSocket,
+      scriptFiles: [...scripts.keys()],
     };
     return {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),

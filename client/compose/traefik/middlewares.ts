@@ -165,6 +165,8 @@ function convertForwardAuth(
   settings.take("forwardauth.trustforwardheader");
   // This limit protects Traefik's memory, and does not decide who gets access.
   settings.take("forwardauth.maxresponsebodysize");
+  // The proxy passes on all cookies of the authentication service.
+  settings.take("forwardauth.addauthcookiestoresponse");
   const headers = splitList(settings.take("forwardauth.authresponseheaders")).join();
   return { "forward-auth": value, ...(headers !== "" && { "forward-auth-headers": headers }) };
 }
