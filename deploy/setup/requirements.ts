@@ -44,7 +44,6 @@ export const requirements = {
     "keepalived",
   ]),
   curl: defineRequirement("curl", "ingress tests", ["curl", "curl", "curl", "curl"]),
-  wrk: defineRequirement("wrk", "the ingress benchmark", ["wrk", "wrk", "wrk", "wrk"]),
   h2load: defineRequirement("h2load", "the ingress benchmark", ["nghttp2-client", "nghttp2", "nghttp2", "nghttp2"]),
   luacheck: defineRequirement("luacheck", "linting Lua scripts", ["lua-check", "luacheck", "luacheck", "luacheck"]),
   registry: defineRequirement("docker-registry", "the delivery benchmark", [

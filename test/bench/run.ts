@@ -84,7 +84,7 @@ await setUp(steps, [
   requirements.wg,
   requirements.wireguard,
   ...(failureRuns === undefined
-    ? [requirements.curl, requirements.wrk, requirements.registry, requirements.restic, requirements.rsync]
+    ? [requirements.curl, requirements.h2load, requirements.registry, requirements.restic, requirements.rsync]
     : failureRequirements),
 ]);
 const images = await steps.step("demo images", buildDemoImages);

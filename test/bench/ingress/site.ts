@@ -1,3 +1,5 @@
+import { copyHaproxy } from "../../../deploy/setup/debian-haproxy.ts";
+import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { lab, nodeNames } from "../../e2e/harness/cluster.ts";
 import { startOnClient } from "../../e2e/ingress/processes.ts";
@@ -18,6 +20,16 @@ export function createSiteSpec(name: string, hosts: readonly string[], command: 
     Labels: Object.fromEntries(labels),
     TaskTemplate: { ContainerSpec: { Image: benchImage, Command: command, StopGracePeriod: 1 } },
   };
+}
+
+/** Returns the path of Debian 13's HAProxy 3 on the node. The proxy's user can run it. */
+export function installHaproxy3(node: string): Promise<string> {
+  return copyHaproxy("trixie", `${lab.host(node).stateDirectory}/haproxy3`);
+}
+
+/** Returns the major and minor version. */
+export async function getHaproxyVersion(binary: string): Promise<string> {
+  return /version (\d+\.\d+)/.exec((await run([binary, "-v"])).stdout)?.[1] ?? binary;
 }
 
 /** Returns the milliseconds from the start of `change` until every node responds to https://HOST/ with `status`. */
