@@ -10,7 +10,7 @@ export const rollback = command({
   summary: "Restore an earlier revision of a stack",
   about:
     "Restore the service specs, image digests, configs and secrets of a successful revision, and wait until the services converge. Only services that differ are " +
-    "restarted, and services that later revisions added are removed. A rollback runs no release commands, and does not undo migrations or changes to volumes.",
+    "restarted, and services that later revisions added are removed. A rollback runs no release commands or jobs, and does not undo migrations or changes to volumes.",
   examples: [
     ["skein stack rollback shop", "Undo the latest deploy"],
     ["skein stack rollback --dry-run --to 7 shop", "Show the changes that would restore revision 7"],

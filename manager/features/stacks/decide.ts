@@ -1,9 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
-import { formatWaitTime } from "../../../base/duration.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { listOperations } from "../../../model/operation/operation.ts";
-import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
 import { hasUnfinishedRelease } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
@@ -22,6 +19,7 @@ import {
   listWrittenNames,
 } from "./history.ts";
 import { checkPendingService, checkWrittenService } from "./interference.ts";
+import { findEarlierWork } from "./safe-point.ts";
 
 export type Decision =
   | { readonly kind: "wait"; readonly wakeAt: Instant; readonly reason?: string }
@@ -118,41 +116,28 @@ function toFailure(name: string, { cause, message, taskId }: Omit<Failed, "kind"
   return { kind: "end", state: "failed", error: `service ${name} did not converge: ${message}`, failure };
 }
 
-/**
- * A release command from before this revision may use any service of the stack, so no service changes until that command
- * ends or times out. An operation on one replica is left to the planner, which delays only that replica.
- */
+/** A migration from before this revision may use any service of the stack, so no service changes until it has ended. */
 function awaitSafePoint(deploy: Deploy, { view, now }: DecisionInput, written: readonly Target[]): Decision {
   const { stack, plan, revision } = deploy;
   const updated = new Set(written.flatMap(({ entry }) => (entry.effect === "keep" ? [] : [entry.name])));
   const removals = plan.steps.slice(revision.step).flatMap((step) => (step.kind === "remove" ? [step] : []));
   for (const { name } of [...plan.services, ...plan.others, ...removals]) {
     const service = updated.has(name) ? undefined : findStackService(view, stack, name);
-    if (service === undefined) continue;
-    const operations = listOperations(view, service).filter(({ slot }) => slot === undefined);
-    const blocker = getBlocker(findConflict(view, operations, { kind: "deploy" }));
-    if (blocker === undefined) continue;
-    const wakeAt = plan.timeoutMs === undefined ? never : getDeadline(deploy, []);
-    const reason = `${blocker.name} of ${name}${blocker.kind === "release" ? describeEarlierRelease(view, service) : ""}`;
-    if (now < wakeAt) return { kind: "wait", wakeAt, reason };
+    const work = service && findEarlierWork(view, stack, service);
+    if (work === undefined || now >= work.until) continue;
+    const { reason, until } = work;
+    const deadline = plan.timeoutMs === undefined ? never : getDeadline(deploy, []);
+    if (now < deadline) return { kind: "wait", wakeAt: Math.min(deadline, until), reason };
     return toFailure(name, { cause: "timeout", message: `timed out waiting for ${reason}` });
   }
   return { kind: "proceed" };
-}
-
-function describeEarlierRelease(view: View, { id }: ConfiguredService): string {
-  const task = [...view.tasksOfService(id)].find(
-    ({ release, run, desiredState }) => release !== undefined && run === undefined && desiredState === "complete",
-  );
-  if (task?.release === undefined) return "";
-  return ` from an earlier update (limit: ${formatWaitTime(task.release.timeoutMs)}). To stop it, run: skein service run --cancel ${task.id}`;
 }
 
 /** Returns the health of a written service, as it counts for this revision. */
 export function getTargetHealth({ revision }: Deploy, { entry, service }: Target, input: DecisionInput): Health {
   const health = input.getHealth(service);
   if (isJob(service.spec)) {
-    // An old migration often fails on a newer schema, which must not keep the other services on the bad version.
+    // A rollback runs no job, so an earlier failure must not keep the other services on the bad version.
     return revision.kind === "rollback" && hasJobFailed(health) ? { kind: "running", stableAt: 0 } : health;
   }
   if (health.kind !== "running" || entry.effect === "keep") return health;

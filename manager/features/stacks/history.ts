@@ -44,7 +44,11 @@ export function hasSucceeded({ revision }: Deploy): boolean {
 export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefined {
   const deploys = listDeploys(view, id);
   const last = deploys.at(-1);
-  if (last === undefined || !hasSucceeded(last)) return deploys.findLast(hasSucceeded);
+  if (last === undefined || !hasSucceeded(last)) {
+    const successes = deploys.filter(hasSucceeded);
+    // Repeating an unfinished or failed rollback must not bring back the version that it was replacing.
+    return successes.find(({ revision }) => revision.number === last?.revision.rollbackTo) ?? successes.at(-1);
+  }
   if (deploys.at(-2)?.revision.rolledBackBy === last.revision.number) return last;
   const current = listRecordedServices(last.plan);
   return deploys.findLast((other) => hasSucceeded(other) && !hasSameSpecs(listRecordedServices(other.plan), current));

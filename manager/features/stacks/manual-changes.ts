@@ -2,7 +2,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { compareSpecsSafely } from "../../../model/compat/services.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
 import { keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
-import { isStopped } from "../../../model/labels/stopped.ts";
+import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isSameSpec } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { describeChanges } from "../../../model/service/spec-change.ts";
@@ -47,7 +47,9 @@ export function listManualChanges(view: View, stack: string, entries: readonly P
     const [service, versions = []] = [findStackService(view, stack, name), versionsByName.get(name)];
     if (service === undefined) return removed.includes(name) ? [`service ${name} was removed`] : [];
     const current = toRecordedSpec(view, service.spec);
-    const specs = [...versions, entry].map((version) => keepCurrentReplicas(getSpec(view, version), service));
+    const specs = [...versions, entry]
+      .map((version) => keepCurrentReplicas(getSpec(view, version), service))
+      .map((spec) => (isStopped(current) ? withStoppedLabel(spec, true) : spec));
     if (specs.some((spec) => compareSpecsSafely(isSameSpec, current, spec))) return [];
     const [closest = []] = specs
       .map((spec) => describeChanges(spec, current))

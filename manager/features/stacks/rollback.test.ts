@@ -82,6 +82,64 @@ test("rejects a revision that is missing or has failed", async () => {
   await expect(rollBack({ To: 0 })).rejects.toThrow("has no revision 0");
 });
 
+test("joins an unfinished rollback instead of undoing it", async () => {
+  for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+  await cluster.admin.rollBack();
+  expect(await rollBack()).toMatchObject({ Revision: 3, RollbackTo: 1 });
+});
+
+test("restores a service that a user has stopped without starting it", async () => {
+  for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+  const { id } = cluster.getService("web");
+  cluster.world.mustRun({ kind: "stopService", id, stopped: true });
+  expect((await rollBack()).Warnings).toEqual([expect.stringContaining("stays stopped")]);
+  expect(cluster.runningImages).toEqual([]);
+  cluster.world.mustRun({ kind: "stopService", id, stopped: false });
+  await cluster.wait(10);
+  expect(cluster.runningImages).toEqual(["web:1"]);
+});
+
+describe("migration job", () => {
+  const file = (tag: string) => ({ job: `job=1:1 image=job:${tag}`, web: "after=job" });
+
+  test.each([
+    ["succeeded", file("2")],
+    ["failed", file("bad restart=none")],
+    ["kept failing", file("bad")],
+    ["been pruned", { web: "" }],
+  ])("is restored without a run after it has %s, and runs in the next deploy", async (_, next) => {
+    await cluster.deploy(file("1"));
+    await cluster.deploy(next, { Prune: true });
+    expect((await rollBack()).Warnings.join()).toContain("restores job shop_job without running it");
+    await cluster.wait(300);
+    expect(cluster.getService("job").spec.TaskTemplate.ContainerSpec.Image).toBe("job:1");
+    await cluster.deploy(file("3"));
+    expect([cluster.commands.lastIndexOf("job:1"), cluster.commands.at(-1), cluster.states.at(-1)]).toEqual([
+      0,
+      "job:3",
+      "succeeded",
+    ]);
+  });
+
+  test("runs with the restored spec when a user follows the advice", async () => {
+    for (const tag of ["1", "bad restart=none"]) await cluster.deploy(file(tag));
+    expect((await rollBack()).Warnings.join()).toContain("skein service start shop_job");
+    cluster.world.mustRun({ kind: "stopService", id: cluster.getService("job").id, stopped: false });
+    await cluster.wait(2);
+    expect(cluster.commands).toEqual(["job:1", "job:bad", "job:1"]);
+  });
+
+  test("finishes before a newer deploy replaces it", async () => {
+    await cluster.admin.deploy(file("1"));
+    await cluster.wait(2);
+    await cluster.admin.deploy(file("2"));
+    expect((await cluster.admin.inspect(2)).WaitingFor).toContain("skein service stop shop_job");
+    await cluster.finish();
+    const tasks = cluster.world.state.tasksOfService(cluster.getService("job").id);
+    expect(tasks.map(({ status }) => status.state)).toEqual(["complete", "complete"]);
+  });
+});
+
 describe("permissions", () => {
   test.each(["web", "other"])("do not let a deployer restore a host mount after a deploy of %s", async (key) => {
     await cluster.deploy({ web: "bind" });

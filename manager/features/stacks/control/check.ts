@@ -3,6 +3,7 @@ import { omit } from "../../../../base/collections.ts";
 import { asId } from "../../../../base/id.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { validateServiceSpec } from "../../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
@@ -18,6 +19,7 @@ import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
+import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks } from "../recorded-spec.ts";
 import { resolveFiles, storeFiles } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
@@ -159,6 +161,8 @@ function describeEffect(
 ): Pick<StackObjectChange, "Effect" | "Details"> {
   if (before === undefined) return { Effect: "create", Details: [] };
   const restart = (...Details: string[]) => ({ Effect: "restart", Details }) as const;
+  if (runsOnDeploy(after.spec) && (after.jobIteration === before.jobIteration || isStopped(after.spec)))
+    return { Effect: after.spec === before.spec ? "keep" : "change", Details: [] };
   if (after.specVersion !== before.specVersion) return restart();
   if (after.jobIteration !== before.jobIteration)
     return after.spec === before.spec ? restart("the last run failed") : restart();

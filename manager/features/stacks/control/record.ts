@@ -5,6 +5,7 @@ import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
+import { isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
@@ -94,9 +95,11 @@ export class PlanRecorder {
 
   #recordService({ requested, before, after, change }: CheckedService, auths: readonly string[]): PlannedService {
     const { dependsOn, extensionLabels, registryAuth, spec } = requested;
+    // A rollback can leave a service stopped, which is not part of the revision.
+    const stored = isStopped(after.spec) && !isStopped(spec) ? withStoppedLabel(after.spec, false) : after.spec;
     return {
       // The stored spec has the digest that an unresolved tag keeps. An autoscaler's replica count is not recorded.
-      ...this.#recordSpec(parseAutoscale(spec) === undefined ? after.spec : { ...after.spec, Mode: spec.Mode }),
+      ...this.#recordSpec(parseAutoscale(spec) === undefined ? stored : { ...stored, Mode: spec.Mode }),
       effect: change.Effect,
       dependsOn,
       ...(registryAuth !== undefined && { auth: auths.indexOf(registryAuth) }),

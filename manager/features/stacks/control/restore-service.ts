@@ -2,13 +2,13 @@ import type { Command, CommandResult } from "../../../../model/cluster/command.t
 import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
-import { getStartedAt } from "../../../../model/labels/stopped.ts";
+import { getStartedAt, getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../../model/release/hold.ts";
 import { isSameSpec, producesSameTasks } from "../../../../model/service/canonical-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../../model/service/registry-auth.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import { done, requireRow } from "../../../control/check.ts";
+import { requireRow } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import { getRestoredService } from "../../../control/service/revision.ts";
 import {
@@ -21,7 +21,9 @@ import {
 import { withSlotOrder } from "../../../control/service/slot-order.ts";
 import { recordComposeOrigin } from "../../../control/service/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { withForceUpdate } from "../recorded-spec.ts";
+import { evaluateHealth } from "../health.ts";
+import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
+import { isOnSpec, withForceUpdate } from "../recorded-spec.ts";
 
 /** Rolls a service back to a spec from its stack's history. Like every rollback, it has no release command or canary. */
 export function restoreService(
@@ -33,23 +35,45 @@ export function restoreService(
   const { now } = context;
   const service = withSlotOrder(draft, getRequestedService(requireRow(draft, "service", id)));
   rejectNameOrModeChange(service.spec, command.spec);
-  const spec = validateAndResolveSpec(draft, keepCurrentReplicas(command.spec, service), service);
+  const stop = findReasonToStop(draft, service, command.spec);
+  const spec = validateAndResolveSpec(
+    draft,
+    keepCurrentReplicas(stop === undefined ? command.spec : withStoppedLabel(command.spec, true), service),
+    service,
+  );
   const message = `rollback to stack revision ${command.to}`;
   if (compareSpecsSafely(isSameSpec, service.spec, spec) && !isHeld(service)) {
     if (isUpdatePaused(service)) draft.put("service", { ...service, ...getRollbackStatus(service, message, now) });
-    return done;
+    return { warnings: stop === undefined ? [] : [stop] };
   }
   // Routes may move between services, which the order of the steps makes safe.
   const warnings = checkWithFeatures(draft, spec, { service, context, isDeploy: true });
   const needsAuth = registryAuth !== undefined && !isSameRegistry(service.spec, spec);
+  const { jobIteration = 0, jobLastExecution = now } = service;
   const restored = {
     ...getRestoredService(service, findVersion(draft, service, spec), { now, by, message }),
+    ...(runsOnDeploy(spec) && !isStopped(spec) && { jobIteration, jobLastExecution }),
     ...getStartedAt(service.spec, spec, now),
     ...(needsAuth && { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   };
   draft.put("service", withOlderRoutePorts(draft, service, restored));
   recordComposeOrigin(draft, id, command.composeFile);
-  return { warnings };
+  const note = stop ?? (runsOnDeploy(spec) ? describeSkippedJob(spec.Name, "update --force") : undefined);
+  return { warnings: note === undefined ? warnings : [...warnings, note] };
+}
+
+/** Returns a warning if the restored service must be stopped. */
+function findReasonToStop(draft: Draft, service: ConfiguredService, target: ServiceSpec): string | undefined {
+  const { Name } = target;
+  if (isStopped(target)) return undefined;
+  if (!runsOnDeploy(target))
+    return (getStopCause(service) ?? "spec") === "spec"
+      ? undefined
+      : `service ${Name} stays stopped. To start it, run: skein service start ${Name}`;
+  // The next attempt of an unsuccessful run would use the restored spec.
+  const wouldRun =
+    evaluateHealth(draft, service).kind !== "running" && !isOnSpec(draft, service.spec, withForceUpdate(target, 0));
+  return wouldRun || isStopped(service.spec) ? describeSkippedJob(Name, "start") : undefined;
 }
 
 type Version = Pick<ConfiguredService, "spec" | "specVersion">;

@@ -2,6 +2,7 @@ import { precondition, SkeinError } from "../../../../base/error.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
+import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -19,6 +20,7 @@ import {
   listServices,
   listWrittenNames,
 } from "../history.ts";
+import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
 import { listManualChanges } from "../manual-changes.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import type { Proposal } from "./check.ts";
@@ -60,7 +62,9 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
     const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
     const { spec, warning } = checkAccess(draft, service.spec, routed, request);
     if (warning !== undefined) warnings.push(`service ${entry.name}: ${warning}`);
-    return { ...service, spec };
+    if (!runsOnDeploy(spec) || findStackService(draft, stack, entry.name) !== undefined) return { ...service, spec };
+    warnings.push(describeSkippedJob(entry.name, "start"));
+    return { ...service, spec: withStoppedLabel(spec, true) };
   });
   const dnsNames = deploys.at(-1)?.plan.dnsNames;
   return {
