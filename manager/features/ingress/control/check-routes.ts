@@ -25,6 +25,7 @@ import {
 } from "../../../store/routes.ts";
 import type { ServiceCheck } from "../../feature.ts";
 import { listOlderManagerWarnings } from "../compat/older-nodes.ts";
+import { listOpenRouteWarnings } from "./open-routes.ts";
 
 /**
  * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
@@ -48,6 +49,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
     ...accessWarnings,
+    ...listOpenRouteWarnings(draft, spec, service),
   ];
 }
 
