@@ -128,7 +128,11 @@ async function reportFailure(
     return;
   }
   printServiceRevisions(terminal, revision);
-  if (revision.State !== "failed" || revision.Kind === "rollback") return;
+  if (revision.State !== "failed") return;
+  if (revision.Kind === "rollback") {
+    terminal.warn("Fix the cause and roll back again, or deploy a file with a working version of each service.\n");
+    return;
+  }
   const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
   if (target !== undefined)
     terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback --to ${target.Number} ${stack}\n`);

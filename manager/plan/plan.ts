@@ -33,12 +33,12 @@ import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
-import { listWaitingRollouts } from "./release/dependencies.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { getNextConditionCheck, trackConditions } from "./track-conditions.ts";
 import { trackStartFailures } from "./track-start-failures.ts";
 import { trackVolumes } from "./track-volumes.ts";
+import { listWaitingRollouts } from "./waiting-rollouts.ts";
 
 /**
  * The additional objects to reconcile. Objects that changed in this planning cycle are always reconciled. A new leader

@@ -1,5 +1,4 @@
 import { never } from "../../../base/clock.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -15,7 +14,6 @@ import { hasSameContainer } from "../../../model/release/transitions.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { getPlanId, type PlannedService } from "../../../model/stack/stack.ts";
 import { isAvailable, isLive } from "../../../model/task/task.ts";
-import type { Draft } from "../../store/draft.ts";
 
 /**
  * Finds the first of the release command's dependencies that is not ready. Returns what the command is waiting for,
@@ -42,20 +40,6 @@ export function findLaterRelease({ spec, updateStatus }: HeldService, view: View
   const entries = view.stackPlan(getPlanId(stack, revision.number))?.services ?? [];
   const names = entries.find(({ name }) => name === spec.Name)?.laterReleases ?? [];
   return entries.find((entry) => names.includes(entry.name) && !isReleased(entry, view))?.name;
-}
-
-/** Returns the waiting services for which this cycle may have changed the result of `findLaterRelease`. */
-export function listWaitingRollouts(draft: Draft): readonly ServiceId[] {
-  const stacks = new Set<string>();
-  for (const { table, id } of draft.changes()) {
-    if (table === "stack") stacks.add(id);
-    const stack = table === "service" ? draft.get(table, id)?.spec.Labels[stackLabel] : undefined;
-    const revision = stack === undefined ? undefined : draft.stack(stack)?.revisions.at(-1);
-    if (stack !== undefined && revision !== undefined && revision.state !== "succeeded") stacks.add(stack);
-  }
-  return [...stacks]
-    .flatMap((stack) => draft.find("service", "stack", stack))
-    .flatMap(({ id, updateStatus }) => (updateStatus?.hold?.hasSucceeded === true ? [id] : []));
 }
 
 function isReleased({ name, specId, before }: PlannedService, view: View): boolean {
