@@ -15,8 +15,8 @@ test("the API reference lists exactly the /skein/v1 routes, each with its minimu
     .filter(({ path }) => path.startsWith("/skein/v1/"));
   const served = routes.map((route) => `${route.method} ${route.path.replace(/:(\w+)/g, "{$1}")} ${route.role}`);
   const page = readFileSync(`${root}/docs/reference/api.md`, "utf8");
-  const documented = [...page.matchAll(/^\| `([A-Z]+ \/\S+)` +\| `(\w+)`/gm)].map(
-    ([, route, role]) => `${route} ${role}`,
+  const documented = [...page.matchAll(/^\| (`[A-Z]+ \/[^|]+)\| `(\w+)`/gm)].flatMap(([, cell = "", role]) =>
+    (cell.match(/[A-Z]+ [^`]+/g) ?? []).map((route) => `${route} ${role}`),
   );
   expect(served.length).toBeGreaterThan(30);
   expect(documented.sort()).toEqual([...new Set(served)].sort());
