@@ -246,6 +246,12 @@ describe("check", () => {
     expect((await cluster.admin.deploy(file)).Warnings).toEqual(Warnings);
   });
 
+  test("returns the same result for two dry runs that create a network and a secret", async () => {
+    const request = { DryRun: true, Secrets: [cluster.admin.toFile("shop_key", "1")] };
+    const preview = () => cluster.admin.deploy({ web: "secret=shop_key" }, request);
+    expect(await preview()).toEqual(await preview());
+  });
+
   test("hides a stack from the users of other stacks", async () => {
     await cluster.deploy(chain(1));
     const other = new StackClient(cluster.world, { ...deployer, stacks: ["blog"] });

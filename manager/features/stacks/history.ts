@@ -40,18 +40,28 @@ export function hasSucceeded({ revision }: Deploy): boolean {
   return revision.state === "succeeded";
 }
 
-/** After a failure or its automatic rollback, this is the last success. Otherwise, it is the last success with other specs. */
+/** Returns the revision that a failed deploy returns to: the last success, unless a user was rolling that success back. */
+export function findFallback(deploys: readonly Deploy[]): Deploy | undefined {
+  const index = deploys.findLastIndex(hasSucceeded);
+  const rollback = deploys.slice(index + 1).findLast(({ revision }) => revision.kind === "rollback");
+  const isAbandoned = rollback?.revision.state === "failed" && rollback !== deploys.at(-1);
+  const to = isAbandoned ? undefined : rollback?.revision.rollbackTo;
+  return deploys.find((deploy) => deploy.revision.number === to && hasSucceeded(deploy)) ?? deploys[index];
+}
+
+/** Returns the last success whose specs differ from those of the newest success. */
+export function findPreviousVersion(deploys: readonly Deploy[]): Deploy | undefined {
+  const successes = deploys.filter(hasSucceeded);
+  const current = successes.slice(-1).flatMap(({ plan }) => listRecordedServices(plan));
+  return successes.findLast(({ plan }) => !hasSameSpecs(listRecordedServices(plan), current));
+}
+
+/** Returns the revision that undoes the latest deploy. An automatic rollback has already undone it. */
 export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefined {
   const deploys = listDeploys(view, id);
   const last = deploys.at(-1);
-  if (last === undefined || !hasSucceeded(last)) {
-    const successes = deploys.filter(hasSucceeded);
-    // Repeating an unfinished or failed rollback must not bring back the version that it was replacing.
-    return successes.find(({ revision }) => revision.number === last?.revision.rollbackTo) ?? successes.at(-1);
-  }
-  if (deploys.at(-2)?.revision.rolledBackBy === last.revision.number) return last;
-  const current = listRecordedServices(last.plan);
-  return deploys.findLast((other) => hasSucceeded(other) && !hasSameSpecs(listRecordedServices(other.plan), current));
+  if (last === undefined || !hasSucceeded(last)) return findFallback(deploys);
+  return deploys.at(-2)?.revision.rolledBackBy === last.revision.number ? last : findPreviousVersion(deploys);
 }
 
 export function hasSameSpecs(left: readonly PlannedService[], right: readonly PlannedService[]): boolean {

@@ -11,6 +11,7 @@ import type { IndexedView } from "../../store/reads.ts";
 import { evaluateHealth } from "./health.ts";
 import {
   type Deploy,
+  findFallback,
   findStackService,
   getSpec,
   hasSucceeded,
@@ -71,7 +72,7 @@ export interface Baseline {
 /** A rollback must not bring back a rotated secret, or the version before a hotfix. Scaling and stopping are not adopted. */
 export function findBaseline(view: IndexedView, stack: string): Baseline {
   const deploys = listDeploys(view, stack);
-  const success = deploys.findLast(hasSucceeded);
+  const success = findFallback(deploys);
   const existing = listServices(view, stack).filter(({ spec }) => !isReservation(spec));
   if (success === undefined)
     return { success, kept: [], adopted: existing, needsImport: deploys.length === 0 && existing.length > 0 };

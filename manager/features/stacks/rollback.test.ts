@@ -196,6 +196,19 @@ describe("atomic deploy", () => {
     expect(await cluster.admin.listRevisions()).toMatchObject([{}, { Kind: "import" }, {}, { RollbackTo: 2 }]);
   });
 
+  test("returns to the target of the rollback that it has superseded", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+    await cluster.admin.rollBack();
+    await cluster.deploy({ web: "image=web:bad" }, { Atomic: true });
+    expect(cluster.runningImages).toEqual(["web:1"]);
+  });
+
+  test("does not push the previous version out of the history with its rollbacks", async () => {
+    for (const tag of [1, 2, ...Array(6).fill("bad")])
+      await cluster.deploy({ web: `image=web:${tag}` }, { Atomic: true });
+    await rollBack({ To: 1 });
+  });
+
   test("is not undone twice by a manual rollback", async () => {
     for (const tag of [1, 2, "bad"]) await cluster.deploy({ web: `image=web:${tag}` }, { Atomic: true });
     expect([(await rollBack()).Unchanged, cluster.runningImages]).toEqual([true, ["web:2"]]);

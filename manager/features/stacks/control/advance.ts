@@ -7,7 +7,7 @@ import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
 import { evaluateHealth, type Health } from "../health.ts";
-import { type Deploy, findLastSuccess, findStackService, getDeploy } from "../history.ts";
+import { type Deploy, findFallback, findStackService, getDeploy, listDeploys } from "../history.ts";
 import { hasNewerVersion } from "../interference.ts";
 import { admit, countBytes } from "./admit.ts";
 import { hasFreedPorts } from "./freed-ports.ts";
@@ -145,7 +145,7 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
 /** Starts the rollback of a failed atomic deploy, with the permissions of its author. Returns warnings. */
 function rollBack(draft: Draft, deploy: Deploy, actor: Actor): readonly string[] {
   const { stack, revision } = deploy;
-  const target = findLastSuccess(draft, stack);
+  const target = findFallback(listDeploys(draft, stack));
   if (target === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
   const [to, { failure }] = [target.revision.number, revision];
   // The other client's update is newer than this revision, and may be the fix for it.

@@ -21,7 +21,7 @@ import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks } from "../recorded-spec.ts";
-import { resolveFiles, storeFiles } from "./files.ts";
+import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
@@ -149,7 +149,7 @@ function describeService(
     Kind: "service",
     Name,
     ...describeEffect(before, after),
-    ...(proposal.isDryRun === true && { Spec: mapNetworks(after.spec, nameIfNew) }),
+    ...(proposal.isDryRun === true && { Spec: withoutDraftIds(draft, mapNetworks(after.spec, nameIfNew)) }),
     ...(isUnpinnedFormOf(TaskTemplate.ContainerSpec.Image, Image) && { KeptImage: Image }),
   };
   return { requested, before, after, change };

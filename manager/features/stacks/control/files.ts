@@ -158,6 +158,16 @@ function listFileKeys(spec: ServiceSpec): readonly string[] {
   return listFileUses(spec).map(({ kind, name }) => referenceKey(kind, name));
 }
 
+/** Hides the random IDs of files that only a dry run has created. The dashboard requires two dry runs to be equal. */
+export function withoutDraftIds(draft: Draft, spec: ServiceSpec): ServiceSpec {
+  const getId = (kind: SecretOrConfigKind, id: string): string => draft.get(kind, id)?.id ?? "new";
+  const container = spec.TaskTemplate.ContainerSpec;
+  const Secrets = container.Secrets?.map((each) => ({ ...each, SecretID: getId("secret", each.SecretID) }));
+  const Configs = container.Configs?.map((each) => ({ ...each, ConfigID: getId("config", each.ConfigID) }));
+  const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+}
+
 /** Points the spec's mounts and routes at the chosen versions. A hidden object is reported like a missing object. */
 export function resolveFiles(draft: Draft, spec: ServiceSpec, { names }: StoredFiles, actor: Actor): ServiceSpec {
   const getName = (kind: SecretOrConfigKind, name: string): string => names.get(referenceKey(kind, name)) ?? name;

@@ -12,7 +12,15 @@ import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { countJsonBytes } from "../../../store/entry-size.ts";
 import { referenceKey } from "../../../store/index.ts";
-import { type Deploy, getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
+import {
+  type Deploy,
+  findFallback,
+  findPreviousVersion,
+  getSpec,
+  hasSucceeded,
+  listDeploys,
+  listRecordedServices,
+} from "../history.ts";
 import { fileKinds, groupVersions, listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
 
@@ -31,12 +39,17 @@ export function putRevision(draft: Draft, stack: string, revision: StackRevision
 }
 
 /**
- * Drops the oldest revisions that exceed the limits. The last revision always stays, and so do the last two successes,
- * because the newer success can still turn into a failure.
+ * Drops the oldest revisions that exceed the limits. The last revision always stays, and so do the last two successful
+ * versions, because the newer version can still turn into a failure.
  */
 export function trimHistory(draft: Draft, stack: string): void {
   const deploys = listDeploys(draft, stack);
-  const required = [...deploys.slice(-1), ...deploys.filter(hasSucceeded).slice(-2)];
+  const required = [
+    deploys.at(-1),
+    deploys.findLast(hasSucceeded),
+    findPreviousVersion(deploys),
+    findFallback(deploys),
+  ];
   let kept = deploys;
   for (const oldest of deploys.filter((deploy) => !required.includes(deploy))) {
     if (kept.length <= revisionsMax && countHistoryBytes(draft, kept) <= historyBytesMax) break;

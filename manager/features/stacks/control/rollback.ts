@@ -104,7 +104,7 @@ function requireTarget(draft: Draft, { id, to }: RollbackRequest): Deploy {
       : `choose a successful revision with --to (${numbers.join(", ")})`;
   if (target !== undefined) throw precondition(`revision ${to} of stack ${id} has not succeeded: ${fix}`);
   throw precondition(
-    `stack ${id} has no ${to === undefined ? "earlier successful revision" : `revision ${to}`}: ${fix}`,
+    `stack ${id} has no ${to === undefined ? "earlier successful revision with other specs" : `revision ${to}`}: ${fix}`,
   );
 }
 

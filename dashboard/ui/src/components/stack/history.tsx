@@ -44,7 +44,7 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
       <RequestErrors errors={[error]} />
       <ol className="revisions" aria-label="Revisions">
         {data.toReversed().map((revision, index) => {
-          const { Number: number, State, CreatedAt, Message, Error: failure, IsRollbackTarget } = revision;
+          const { Number: number, State, CreatedAt, Message, Error: failure } = revision;
           return (
             <li key={number}>
               <div className="revision-header">
@@ -53,7 +53,7 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
                 <span className="soft">
                   <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time> · {describeRevision(stack, revision)}
                 </span>
-                {mayDeploy && State === "succeeded" && (index > 0 || IsRollbackTarget) && (
+                {mayDeploy && State === "succeeded" && index > 0 && (
                   <button type="button" onClick={() => setTarget(number)}>
                     Roll back to this revision
                   </button>
@@ -112,6 +112,7 @@ function ServiceStates({ path }: { readonly path: string }): ReactNode {
           </li>
         ),
       )}
+      {data.WaitingFor !== undefined && <li className="soft">Waiting for {data.WaitingFor}</li>}
     </ul>
   );
 }
