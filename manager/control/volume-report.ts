@@ -19,6 +19,7 @@ import {
   isChosenEmpty,
   isDeletedCopy,
   isOutdatedCopy,
+  isRetiredCopy,
   isSuperseded,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
@@ -56,8 +57,32 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
     if (event !== undefined) applyCopyEvent(draft, before ?? { ...reported, meta: newMeta(now) }, event);
     const after = draft.volume(id);
     if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);
+    if (before === undefined && (previous === undefined || previous.isOverdue === true))
+      retireIfReplaced(draft, id, now);
     stopTasksIfOutdated(draft, id, now);
   }
+}
+
+/**
+ * Recognizes an old copy on a host that has rejoined after the copy's record was dropped. The copy would otherwise be
+ * current or outdated, and would block its service or a failover.
+ */
+function retireIfReplaced(draft: Draft, id: string, now: Instant): void {
+  const copy = draft.volume(id);
+  if (copy?.storeId === undefined || copy.content !== "data") return;
+  const { name, storeId, decidedAt = 0 } = copy;
+  const others = [...draft.volumesNamed(name)].filter((other) => other.id !== id);
+  if (others.some((other) => other.storeId === storeId)) return;
+  const successor = others.find((other) => other.replaces?.includes(storeId) && !isRetiredCopy(other));
+  if (successor?.decidedAt === undefined || successor.decidedAt < decidedAt || !isUsedByService(draft, successor))
+    return;
+  const retiredAt = isOutdatedCopy(copy) ? decidedAt : successor.decidedAt;
+  applyCopyEvent(draft, copy, {
+    kind: "replace",
+    decidedAt: retiredAt,
+    successor: successor.hostname,
+    now: Math.min(retiredAt, now),
+  });
 }
 
 function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial = false }: VolumeInventory): void {

@@ -32,7 +32,7 @@ import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
-import { describeStandbyOf, findRecoveryHint } from "../volume/recovery.ts";
+import { describeNewerStandby, describeStandbyOf, findRecoveryHint } from "../volume/recovery.ts";
 import { findReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
@@ -70,7 +70,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     );
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start with an empty volume";
-    const standby = describeStandbyOf(draft, name, (id) => id === node.id);
+    const standby = describeStandbyOf(draft, name, ({ to }) => to === node.id);
     throw precondition(standby ?? `volume ${name} has no data on ${hostname}: ${fix}`);
   }
   // Do not abandon a copy if the service that mounts it has constraints that exclude the chosen node.
@@ -99,7 +99,11 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const replaced = otherCopies.filter(({ content }) => content === "data" || content === "mounted");
   applyCopyEvent(draft, chosenCopy, { kind: "choose", isRunning, replaced, decidedAt });
   const keptWarnings = kept.map((copy) => `volume ${name} on ${copy.hostname} stays in use by another replica`);
-  return { id: chosenCopy.id, warnings: [...warnAboutOldCopy(chosenCopy), ...warnings, ...keptWarnings] };
+  const newer = describeNewerStandby(draft, chosenCopy, { isSelected: true });
+  return {
+    id: chosenCopy.id,
+    warnings: [...warnAboutOldCopy(chosenCopy), ...(newer === undefined ? [] : [newer]), ...warnings, ...keptWarnings],
+  };
 }
 
 /** Returns the empty copies that assigned tasks are about to create, for example right after `skein volume forget`. */

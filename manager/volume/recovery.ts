@@ -1,5 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -8,8 +7,19 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import { getNodeName } from "../../model/node/description.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
-import { getOldCopy, getReservation, getStandbyState, mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import { findService, listStandbyCopies, listUnownedStandbys } from "../../model/volume/standby.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getRetirementTime,
+  getStandbyState,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
+import {
+  type CompleteStandby,
+  findService,
+  listStandbyCopies,
+  listUnownedStandbys,
+} from "../../model/volume/standby.ts";
 import {
   findLatestVolumeNode,
   followsVolumes,
@@ -163,17 +173,30 @@ function formatFailoverHint(serviceName: string, flags: string): string {
   return `switch to the standby copy with "skein service failover ${serviceName}${flags}"`;
 }
 
-/** Names the newest standby copy of a volume, for an admin's command that cannot use it. `isOn` selects the nodes. */
+/** Names the newest standby copy of a volume, for an admin's command that cannot use it. `matches` narrows the search. */
 export function describeStandbyOf(
   view: View,
   name: string,
-  isOn: (nodeId: NodeId) => boolean = () => true,
+  matches: (standby: CompleteStandby) => boolean = () => true,
+  { isSelected } = { isSelected: false },
 ): string | undefined {
-  const standby = listStandbyCopies(view).find(({ volumes, to }) => volumes.includes(name) && isOn(to));
+  const standby = listStandbyCopies(view).find((copy) => copy.volumes.includes(name) && matches(copy));
   if (standby === undefined) return undefined;
   const service = findService(view, standby);
-  // Without --copy, a failover loses nothing if the source is available.
-  const selection = getStandbyState(standby) === "standby" ? "" : ` --copy ${standby.id}`;
+  // Without --copy, a failover loses nothing if the source is available. Once another copy is selected, it needs --copy.
+  const selection = getStandbyState(standby) === "standby" && !isSelected ? "" : ` --copy ${standby.id}`;
   const hint = formatFailoverHint(service?.spec.Name ?? "SERVICE", formatSlotFlag(service, standby.slot) + selection);
   return `${getNodeName(view, standby.to)} has a standby copy of volume ${name} from ${new Date(standby.capturedAt).toISOString()}: ${hint}`;
+}
+
+/** Names a standby copy that has newer data than the empty or retired copy that an admin selects. */
+export function describeNewerStandby(
+  view: View,
+  chosen: Volume,
+  options?: { readonly isSelected: boolean },
+): string | undefined {
+  const dataAt = chosen.content === "empty" ? 0 : getRetirementTime(chosen);
+  return dataAt === undefined
+    ? undefined
+    : describeStandbyOf(view, chosen.name, ({ capturedAt }) => capturedAt > dataAt, options);
 }

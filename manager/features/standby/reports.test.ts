@@ -160,3 +160,37 @@ test.each([
   const { warnings } = cluster.run({ kind: "previewCopyChange", change: { ...change, name: "data" } });
   expect(warnings.join()).toContain('"skein service failover db" instead');
 });
+
+function failOver() {
+  const world = setUp();
+  const { cluster, id } = world;
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.node("w2").volumes.set("data", 1).set("wal", 1);
+  cluster.end(id);
+  cluster.plan();
+  return world;
+}
+
+test.each([false, true])("recognizes a forgotten old copy when its host rejoins (marked: %s)", (isMarked) => {
+  const { cluster, removeNode } = failOver();
+  const { storeId, decidedAt: at } = cluster.state.volume("w1/data");
+  removeNode("w1", true);
+  cluster.run({ kind: "forgetVolume", name: "data", nodeId: asId("w1") });
+  cluster.run({ ...joinCommand("w1", "worker"), nodeId: asId("w3") });
+  const volumes = [{ name: "data", content: "data", ...(isMarked && { mark: { at, isSuperseded: true } }) }];
+  cluster.run({ kind: "reportVolumes", nodeId: asId("w3"), inventory: { storeId, volumes } });
+  expect(isPermanentOldCopy(cluster.state.volume("w3/data"))).toBe(true);
+});
+
+test("names a newer standby copy before and after an old copy is selected", () => {
+  const { cluster } = failOver();
+  cluster.setStatus("w1", "ready");
+  cluster.wait(minuteMs);
+  cluster.plan();
+  cluster.refresh();
+  cluster.setStatus("w2", "down");
+  const change = { kind: "useVolume", name: "data", nodeId: asId("w1"), allowEmpty: false } as const;
+  expect(cluster.run({ kind: "previewCopyChange", change }).warnings[0]).toContain('failover db" instead');
+  expect(cluster.run(change).warnings.join()).toContain(`failover db --copy ${cluster.active().id}`);
+});

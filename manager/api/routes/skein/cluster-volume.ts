@@ -85,7 +85,7 @@ export function parseForgetVolume({ params, query }: Call, manager: ReadBackend)
 
 function requireSingleCopy(view: View, [copy, other]: readonly Volume[], name: string, node: string): CopyReference {
   if (copy === undefined) {
-    const standby = describeStandbyOf(view, name, (id) => id.startsWith(node) || getNodeName(view, id) === node);
+    const standby = describeStandbyOf(view, name, ({ to }) => to.startsWith(node) || getNodeName(view, to) === node);
     if (standby !== undefined) throw precondition(`${standby}, or delete it by removing the label skein.standby`);
     throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
   }

@@ -18,7 +18,7 @@ import type { Context } from "../../../control/context.ts";
 import { forgetVolume, useVolume } from "../../../control/volume.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
-import { describeStandbyOf } from "../../../volume/recovery.ts";
+import { describeNewerStandby, describeStandbyOf } from "../../../volume/recovery.ts";
 import { requireRemovableCopy } from "../../../volume/removal.ts";
 import { handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
 import { noteRevertedVolume, planRevert, type RevertVolume } from "./revert.ts";
@@ -109,19 +109,22 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
         trial.touched("volume", copy.id) && (copy.id === id ? change.kind === "forgetVolume" : !isOutOfUse(copy)),
     )
     .map((copy) => `abandon ${describeCopy(copy)}, without deleting its files`);
-  const standby = describeStandbyOf(draft, change.name);
-  const alternative = standby === undefined ? "" : `, although ${standby} instead`;
   if (change.kind === "forgetVolume") {
     const hasData = (view: Draft): boolean => [...view.volumesNamed(change.name)].some(mayHoldLocalData);
     return hasData(draft) && !hasData(trial)
-      ? [...abandoned, `let the next task start with an empty volume ${change.name}${alternative}`]
+      ? [
+          ...abandoned,
+          `let the next task start with an empty volume ${change.name}${formatAlternative(describeStandbyOf(draft, change.name))}`,
+        ]
       : abandoned;
   }
   const chosen = requireRow(trial, "volume", volumeId(change.nodeId, change.name));
-  return [
-    `switch to ${describeCopy(chosen.content === "empty" ? chosen : (draft.volume(chosen.id) ?? chosen))}${alternative}`,
-    ...abandoned,
-  ];
+  const before = chosen.content === "empty" ? chosen : (draft.volume(chosen.id) ?? chosen);
+  return [`switch to ${describeCopy(before)}${formatAlternative(describeNewerStandby(draft, before))}`, ...abandoned];
+}
+
+function formatAlternative(advice: string | undefined): string {
+  return advice === undefined ? "" : `, although ${advice} instead`;
 }
 
 function describeCopy(copy: Volume): string {
