@@ -59,7 +59,9 @@ export function describeFailover(status: StandbyStatus): string {
     Copy.MissedRestoreAt === undefined
       ? ""
       : ` The copy is from before the restore at ${Copy.MissedRestoreAt}, so the failover undoes that restore.`;
-  const caution = `If ${formatSource(status)} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
+  const caution = status.IsVolumeMissing
+    ? "If the volume's disk is only unmounted, mounting it loses nothing."
+    : `If ${formatSource(status)} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
   return `The data of ${replica} on ${formatSource(status)} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}`;
 }
 

@@ -105,6 +105,8 @@ export interface StandbyStatus {
   readonly Source: { readonly NodeID: string; readonly Hostname: string; readonly IsRemoved?: boolean };
   /** True if the source node is down or has lost the volumes. A failover then loses the writes since the capture. */
   readonly IsSourceLost: boolean;
+  /** Set if the source node is ready, but a volume was deleted there or its disk is not mounted. */
+  readonly IsVolumeMissing?: true;
   /** The node that has the copy, or is receiving the first copy. Absent if no node is suitable. */
   readonly Target?: { readonly NodeID: string; readonly Hostname: string };
   /** Absent if there is no complete copy. The copy contains every write from before `CapturedAt`. */

@@ -128,7 +128,7 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
   // Only a dry run fails because of a task error. The user may have fixed its cause since the last refresh.
   if (options["dry-run"] === true) return exitCode || Number(usable.some(({ Copy }) => Copy?.TaskError !== undefined));
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);
-  if (lost !== undefined)
+  if (lost !== undefined && lost.IsVolumeMissing !== true)
     terminal.printLine(escapeLine(`Make sure that ${formatSource(lost)} is off, or that no client can reach it.`));
   if (lost !== undefined || (copyId !== undefined && usable.length > 0)) {
     const unattendedError = "the failover would lose the most recent writes: add --yes to accept that";

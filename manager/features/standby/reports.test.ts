@@ -194,3 +194,12 @@ test("names a newer standby copy before and after an old copy is selected", () =
   expect(cluster.run({ kind: "previewCopyChange", change }).warnings[0]).toContain('failover db" instead');
   expect(cluster.run(change).warnings.join()).toContain(`failover db --copy ${cluster.active().id}`);
 });
+
+test("distinguishes a deleted volume from a down node", () => {
+  const { cluster } = setUp();
+  const isVolumeMissing = () => describeStandbys(cluster.state, cluster.service, cluster.leader.now)[0].IsVolumeMissing;
+  cluster.run(volumeReport(cluster.leader, "w1", []));
+  expect(isVolumeMissing()).toBe(true);
+  cluster.setStatus("w1", "down");
+  expect(isVolumeMissing()).toBeUndefined();
+});

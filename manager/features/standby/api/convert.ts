@@ -46,6 +46,7 @@ function convertState(view: View, service: Service, state: DescribedState, now: 
       ...(view.node(source.from) === undefined && { IsRemoved: true }),
     },
     IsSourceLost: isSourceLost(view, source),
+    ...(isSourceLost(view, source) && view.node(source.from)?.status.state === "ready" && { IsVolumeMissing: true }),
     ...(to !== undefined && { Target: { NodeID: to, Hostname: getNodeName(view, to) } }),
     ...(copy && {
       Copy: {
