@@ -60,3 +60,8 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     ...(authTarget !== undefined && { authTarget }),
   };
 }
+
+/** Whether the backend has the same rules as a spare backend. */
+export function isPlain({ lines, ...settings }: BackendRules): boolean {
+  return lines.length === 0 && Object.keys(settings).length === 0;
+}

@@ -35,7 +35,7 @@ export function renderClientRules({ trustedProxies, expectsProxyProtocol }: Prox
     "http-request add-header X-Forwarded-For %[var(txn.client)]",
     "http-request add-header X-Real-IP %[var(txn.client)]",
     "http-request add-header X-Forwarded-Proto %[var(txn.scheme)]",
-    "http-request add-header X-Forwarded-Host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }",
+    `http-request add-header X-Forwarded-Host %[req.fhdr(host)]${hasTrustedProxies ? " unless { req.fhdr(x-forwarded-host) -m found }" : ""}`,
   ];
 }
 

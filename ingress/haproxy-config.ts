@@ -1,4 +1,5 @@
 import { getAllowListFile } from "./allow-list.ts";
+import { isPlain } from "./backend-rules.ts";
 import { bodyLimitSharedLine } from "./body-limit.ts";
 import { renderClientRules } from "./client-rules.ts";
 import { renderAuthFrontendLines, renderForwardAuthRules } from "./forward-auth.ts";
@@ -30,7 +31,13 @@ import { listRatePeriods, localPeer, renderPeerLines } from "./rate-limit.ts";
 import { rejectedUploadRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
-import { getStaticOptions, maintenanceRule, renderOptionLookupRules } from "./runtime-options.ts";
+import {
+  getStaticOptions,
+  maintenanceRule,
+  renderHasOptionsCondition,
+  renderOptionLookupRules,
+  skipOptionRules,
+} from "./runtime-options.ts";
 import { upgradeTable } from "./statistics.ts";
 import { uploadBackendRules, uploadFrontendRules, uploadTable } from "./upload-guard.ts";
 
@@ -129,6 +136,10 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ".if version_atleast(2.9)",
       "tune.disable-zero-copy-forwarding",
       ".endif",
+      // The default cache of a thread holds only a dozen of these buffers, which then evict all small objects.
+      ".if version_atleast(2.8)",
+      "tune.memory.hot-size 4194304",
+      ".endif",
       "no strict-limits",
       // Disable SO_REUSEPORT. Otherwise, the kernel would silently split connections between this proxy and any other
       // HAProxy that runs as the same user.
@@ -160,10 +171,13 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       logFormat,
       ...rejectedUploadRules,
       ...renderClientRules(state),
-      ...renderHealthRules(mapFile),
-      ...renderRoutingRules(state, mapFile),
+      "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
+      "http-request set-var(txn.url) base",
       ...noResponseFrontendRules,
       ...uploadFrontendRules,
+      ...renderFastPathRules(mapFile),
+      ...renderHealthRules(mapFile),
+      ...renderRoutingRules(state, mapFile),
       ...optionRules,
       ...upgradeTable.frontendRules,
       "use_backend %[var(txn.backend)]",
@@ -205,6 +219,28 @@ export function renderBackends(layout: Layout, configDirectory: string): string 
   return renderSection("backend allow-lists from routes", allowLists) + backends.join("");
 }
 
+/** `host` has the arguments of `concat` that append the host to the scheme. */
+function renderRouteLookup(host: string, mapFile: string): string {
+  return `http-request set-var(txn.backend) var(txn.scheme),concat(${host}),concat(,txn.path,/),map_beg(${mapFile})`;
+}
+
+/**
+ * Routes an ordinary request, and skips the frontend's remaining request rules, because even a rule that does not match
+ * costs CPU time. The paths of health checks and ACME challenges contain "/.", so they never take this shortcut.
+ */
+function renderFastPathRules(mapFile: string): readonly string[] {
+  return [
+    "acl has_path var(txn.path) -m found",
+    "acl has_backend var(txn.backend) -m found",
+    "acl has_invalid_host var(txn.host) -m sub /",
+    "acl upgrades_to_http2 req.hdr(upgrade) -i -m beg h2",
+    // Most paths need no normalization.
+    "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
+    `${renderRouteLookup("://,txn.host", mapFile)} if has_path`,
+    `http-request allow if has_backend !has_invalid_host !upgrades_to_http2 !${renderHasOptionsCondition(mapFile)}`,
+  ];
+}
+
 function renderHealthRules(mapFile: string): readonly string[] {
   const respond = (status: number, text: string): string =>
     `http-request return status ${status} content-type text/plain string "${text}\\n" hdr Cache-Control no-store if { path ${healthPath} }`;
@@ -239,29 +275,22 @@ function renderChallengeRules({ acmeThumbprint }: ProxyState, mapFile: string): 
 function renderRoutingRules(state: ProxyState, mapFile: string): readonly string[] {
   const replacements = pathReplacements.map(([pattern, replacement]) => `regsub(${pattern},${replacement},g)`);
   const normalizedPath = `path,url_dec,lower,${replacements.join()}`;
-  const routeLookupExpression = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
-    "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
-    "http-request set-var(txn.url) base",
     // Match routes against the decoded, normalized and lowercased path, because many applications interpret paths that
     // way. Otherwise, "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of
     // "/admin".
-    //
-    // The rule below is a fast path that saves CPU time. Most paths need no normalization, so it only lowercases them.
-    "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
-    "acl has_path var(txn.path) -m found",
     `acl is_ambiguous '${normalizedPath}' -m reg ${dotSegmentPattern}`,
     `acl is_ambiguous path_reg -i '${ambiguousPathPattern}'`,
     // If the path is ambiguous or cannot be decoded, `txn.path` stays unset, and the next rule denies the request.
     `http-request set-var(txn.path) '${normalizedPath}' if !has_path !is_ambiguous`,
-    "http-request deny deny_status 400 if !has_path || { var(txn.host) -m sub / }",
+    "http-request deny deny_status 400 if !has_path || has_invalid_host",
     // Block upgrades to HTTP/2. An upgraded connection is an opaque tunnel, through which the client could request any
     // path from the task.
-    "http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }",
+    "http-request del-header upgrade if upgrades_to_http2",
     ...renderChallengeRules(state, mapFile),
-    `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${routeLookupExpression}`,
-    "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
-    `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${routeLookupExpression} if { var(txn.domain) -m found }`,
+    `${renderRouteLookup("://,txn.host", mapFile)} unless has_backend`,
+    "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless has_backend",
+    `${renderRouteLookup("://*.,txn.domain", mapFile)} if { var(txn.domain) -m found }`,
   ];
 }
 
@@ -280,6 +309,7 @@ function renderBackend(backend: Backend, configDirectory: string): string {
   const { lines, checkerLinkFile, options = {}, authTarget, errorPage } = rules;
   return renderSection(`backend ${name} from routes`, [
     `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
+    ...(isPlain(rules) ? skipOptionRules : []),
     ...(errorPage === undefined ? [] : renderErrorPageRules(`${configDirectory}/${errorPage.file}`)),
     ...renderAdmissionRules(options),
     ...(checkerLinkFile === undefined ? [] : renderPasswordRules(configDirectory, checkerLinkFile)),

@@ -48,7 +48,9 @@ const deliveryRules: readonly string[] = [
   `tcp-response content lua.start_last_delivery if ${mayRepeat} ${isRepeated}`,
   `tcp-response content set-var(txn.first_slot) srv_name if ${mayRepeat}`,
   // If refused connections have used up the retries, the first delivery is also the last.
-  ".if version_atleast(2.5)",
+  ".if version_atleast(3.0)",
+  `tcp-response content unset-var(txn.may_repeat) if { txn.conn_retries ge ${maxRetries} } !${hasFilter}`,
+  ".elif version_atleast(2.5)",
   `tcp-response content set-var-fmt(txn.retries) %rc unless ${hasFilter}`,
   `tcp-response content unset-var(txn.may_repeat) if { var(txn.retries) -m int ge ${maxRetries} }`,
   ".endif",

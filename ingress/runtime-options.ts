@@ -45,13 +45,24 @@ export function getOptionEntries(route: ProxyRoute, backend: string): Readonly<R
   return Object.fromEntries(values.map(([variable, value]) => [`${optionKeyPrefix}${variable}/${backend}|`, value]));
 }
 
+function lookUp(variable: Variable, mapFile: string): string {
+  return `str(${optionKeyPrefix}${variable}/),concat(,txn.backend,|),map_beg(${mapFile})`;
+}
+
+export function renderHasOptionsCondition(mapFile: string): string {
+  return `{ ${lookUp("has_options", mapFile)} -m found }`;
+}
+
+const skipRule = "http-request allow unless { var(txn.has_options) -m found }";
+/** Skips all later request rules of a backend. In HAProxy 2.4, these include the rules of `upload-guard.ts`. */
+export const skipOptionRules: readonly string[] = [".if version_atleast(2.5)", skipRule, ".endif"];
+
 /** These must be the frontend's last request rules, because most requests skip them. */
 export function renderOptionLookupRules(routes: readonly ProxyRoute[], mapFile: string): readonly string[] {
-  const lookUp = (variable: Variable): string =>
-    `str(${optionKeyPrefix}${variable}/),concat(,txn.backend,|),map_beg(${mapFile})`;
-  const load = (variable: Variable): string => `http-request set-var(txn.${variable}) ${lookUp(variable)}`;
+  const load = (variable: Variable): string => `http-request set-var(txn.${variable}) ${lookUp(variable, mapFile)}`;
   return [
-    `http-request allow unless { ${lookUp("has_options")} -m found }`,
+    load("has_options"),
+    skipRule,
     load("page"),
     `${load("page_rest")} if { var(txn.page) -m found }`,
     // `add` converts the string to an integer.

@@ -7,9 +7,9 @@ const downloadSuffix = ">";
 const truncatedSuffix = "~";
 /** An ordinary chunked response is not a stream, because a page that never finishes would count as a success. */
 const isStream = "{ res.hdr(content-type) -i -m beg text/event-stream application/grpc }";
+const maxPageBytes = 2 ** 20;
 /** A healthy task may take any time for these bodies. Without a length, only a page is certain not to be a stream. */
-const isDownload =
-  "{ res.hdr_val(content-length) gt 1048576 } || !{ res.hdr(content-length) -m found } !{ status 204 304 } !{ res.hdr(content-type) -i -m beg text/html }";
+const isDownload = `{ res.hdr_val(content-length) gt ${maxPageBytes} } || !{ res.hdr(content-length) -m found } !{ status 204 304 } !{ res.hdr(content-type) -i -m beg text/html }`;
 /**
  * The gRPC codes that correspond to a 5xx status. A call that fails before its first message has the code in its
  * headers. HAProxy cannot read trailers.
@@ -23,8 +23,9 @@ const isGrpcError = "{ res.hdr(grpc-status) -m str 2 4 12 13 14 15 }";
 export const upgradeTable = {
   name: "upgrades",
   line: "stick-table type string len 24 size 1m store gpc0,conn_cnt",
-  /** These must be the frontend's last response rules, because most responses skip the second half. */
+  /** These must be the frontend's last response rules, because most responses skip them. */
   frontendRules: [
+    `http-response allow if { res.hdr_val(content-length) le ${maxPageBytes} } !{ status 101 } !${isStream} !${isGrpcError} !{ var(txn.watched_status) -m found }`,
     `http-response set-var(txn.kind) str(${downloadSuffix}) if ${isDownload}`,
     `http-response set-var(txn.kind) str(${streamSuffix}) if { status 101 } || ${isStream}`,
     `http-response set-var(txn.is_grpc_error) bool(1) if ${isGrpcError} { status 200 }`,

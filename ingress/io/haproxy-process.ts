@@ -26,7 +26,11 @@ const pollIntervalMs = 10;
 const stateChangeTimeoutMs = 30_000;
 /** HAProxy does not inherit skeind's environment variables, because they can contain credentials. */
 const spawnOptions = {
-  env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
+  env: {
+    PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    // Lua's garbage collector frees its objects in bursts. By default, glibc caches only seven objects of each size.
+    GLIBC_TUNABLES: "glibc.malloc.tcache_count=512:glibc.malloc.trim_threshold=8388608",
+  },
   cwd: "/",
   maxBuffer: 2 ** 26,
 };
