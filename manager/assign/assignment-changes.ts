@@ -4,6 +4,7 @@ import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { getPathMtu } from "../../model/compat/nodes.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
+import { containerNameLabel } from "../../model/labels/stack.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
 import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
@@ -226,6 +227,8 @@ function getServiceFingerprint(service: Service | undefined): string {
     spec.Name,
     spec.Labels[stackLabel],
     getNetworks(getServingService(service)),
+    getServingService(service).spec.Labels[containerNameLabel],
+    service.restrictedNames,
     endpoint.virtualIps,
     getIngressPorts(service),
     getPublishOptions(service),

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { getContainerNetworking } from "../../overlay-net/container-networking.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
@@ -155,4 +156,15 @@ test.each([
 test("does not warn about a name that the client's file defines", () => {
   const composeFile = { extensionLabels: [], names: ["api", "db"] };
   expect(create("prod_api", ["shared"], { Env: ["PGHOST=db"], composeFile })).toEqual([]);
+});
+
+test("sends a container_name that is added to a running service", () => {
+  const Labels = { "com.docker.stack.namespace": "shop" };
+  script.world.mustRun({ kind: "createNetwork", spec: parseNetworkSpec({ Name: "own", Driver: "overlay", Labels }) });
+  create("shop_web", ["own"]);
+  const { id, meta, spec } = script.world.state.serviceByName("shop_web");
+  const named = { ...spec, Labels: { ...Labels, "compose.container-name": "site" } };
+  script.world.mustRun({ kind: "updateService", id, version: meta.version, spec: named });
+  const item = [...getAssignments().values()].find(({ kind, serviceId }) => kind === "service" && serviceId === id);
+  expect(item.names).toEqual(["shop_web", "web", "site"]);
 });
