@@ -3,11 +3,11 @@ import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { startDaemons } from "../../../deploy/lab/daemons.ts";
 import type { Lab } from "../../../deploy/lab/lab.ts";
 
-/** Starts a fresh lab with one worker, for tests that would damage the shared lab. */
-export async function startSmallLab(lab: Lab, managers: number): Promise<void> {
+/** Starts a fresh lab, for tests that would damage the shared lab. */
+export async function startSmallLab(lab: Lab, managers: number, workers = 1): Promise<void> {
   await lab.down();
   const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
-  await lab.up({ managers, workers: 1, agents: true, images });
+  await lab.up({ managers, workers, agents: true, images });
 }
 
 /** Restarts the host's skeind with libfaketime, which shifts the clock for skeind only. */
