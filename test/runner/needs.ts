@@ -66,6 +66,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "rsync",
   ],
   "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
+  "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
 };
