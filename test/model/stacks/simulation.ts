@@ -10,7 +10,7 @@ import type { Change } from "../../../model/cluster/view.ts";
 import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
-import type { StackRevision } from "../../../model/stack/stack.ts";
+import { findUnfinishedRevision, type StackRevision } from "../../../model/stack/stack.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
@@ -92,6 +92,13 @@ class StackSimulation {
 
   async #settle(): Promise<StackRevision | undefined> {
     await this.cluster.converge();
+    // After a crash loop, a task is monitored for up to two minutes. `converge` does not wait for the controller's timer.
+    const number = findUnfinishedRevision(this.#state.stack("shop"))?.number;
+    const services = number === undefined ? [] : (await new StackClient(this.cluster.world).inspect(number)).Services;
+    if (services.some(({ State }) => State === "monitoring")) {
+      await this.cluster.take("wait 120000");
+      await this.cluster.converge();
+    }
     const last = this.#state.stack("shop")?.revisions.at(-1);
     assertInvariant(
       last?.state !== "deploying",
