@@ -37,7 +37,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   };
   if (!checksDns) return json(200, outage);
   const warnings = await Promise.all(
-    (await loadManagerFeatures()).map(({ listOutageWarnings }) => listOutageWarnings?.(view, node) ?? []),
+    (await loadManagerFeatures()).map(async ({ listOutageWarnings }) => listOutageWarnings?.(view, node) ?? []),
   );
   return json(200, { ...outage, Warnings: warnings.flat() } satisfies answer.Outage);
 }

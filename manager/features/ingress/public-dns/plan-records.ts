@@ -39,7 +39,7 @@ export function planRecords(
 }
 
 /** An address without a status belongs to no ingress node. */
-export function getHealth(statuses: readonly AddressStatus[], address: string): AddressStatus["health"] {
+function getHealth(statuses: readonly AddressStatus[], address: string): AddressStatus["health"] {
   return statuses.find((status) => status.address === address)?.health ?? "failed";
 }
 
