@@ -67,9 +67,10 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
     const optionRows = [...(await measureOptions(0))];
     // An unusual period needs a reload.
     optionRows.push(getRow("1,000 routes: a change that needs a reload", [await limitRate(2 * changes, "1/7h")]));
+    const haproxy3 = await installHaproxy3();
     for (const node of nodeNames) {
       // Each node has its own mount namespace. The next reload starts the new binary, as after a package update.
-      await run(lab.wrapCommand(node, ["mount", "--bind", await installHaproxy3(node), haproxyPath]));
+      await run(lab.wrapCommand(node, ["mount", "--bind", haproxy3, haproxyPath]));
       upgradedNodes.push(node);
     }
     await limitRate(2 * changes + 1, "1/8h");

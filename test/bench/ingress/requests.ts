@@ -184,7 +184,7 @@ async function startProxies(traefik: string, commits: readonly string[], started
   const references = [traefikProxy, await startHaproxy("bare", "haproxy", renderBare)];
   for (const commit of commits)
     references.push(await startHaproxy(`Skein at ${commit} with`, "haproxy", (port) => renderSkein(port, commit)));
-  const haproxy3 = await installHaproxy3(node);
+  const haproxy3 = await installHaproxy3();
   const bare3 = await startHaproxy("bare", haproxy3, renderBare);
   return [
     {

@@ -1,3 +1,5 @@
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { copyHaproxy } from "../../../deploy/setup/debian-haproxy.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -22,9 +24,12 @@ export function createSiteSpec(name: string, hosts: readonly string[], command: 
   };
 }
 
-/** Returns the path of Debian 13's HAProxy 3 on the node. The proxy's user can run it. */
-export function installHaproxy3(node: string): Promise<string> {
-  return copyHaproxy("trixie", `${lab.host(node).stateDirectory}/haproxy3`);
+/** Returns the path of a temporary copy of Debian 13's HAProxy 3, which the proxy's user can run on every node. */
+export function installHaproxy3(): Promise<string> {
+  const directory = mkdtempSync(`${tmpdir()}/skein-haproxy-`);
+  chmodSync(directory, 0o755);
+  process.once("exit", () => rmSync(directory, { recursive: true }));
+  return copyHaproxy("trixie", directory);
 }
 
 /** Returns the major and minor version. */
