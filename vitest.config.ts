@@ -20,7 +20,8 @@ export default defineConfig({
     reporters: [...configDefaults.reporters, ...summaryReporters()],
     projects: [
       { test: { name: "sync", include: files.sync, isolate: false, ...native, ...first } },
-      { test: { name: "component", include: files.component, ...native, ...second } },
+      { test: { name: "component", include: files.component, isolate: false, ...native, ...second } },
+      { test: { name: "isolated", include: files.isolated, ...native, ...second } },
       { test: { name: "integration", include: files.integration, ...native, ...second } },
       { test: { name: "mocked", include: files.mocked, ...timeouts, ...second } },
       { test: { name: "slow", include: files.slow, ...native, ...second } },

@@ -19,6 +19,7 @@ const filesByProject = unitFiles();
 const unitQuick = defineUnit("unit:quick", "pure code, scenarios, the API, the CLI, code conventions", [
   "sync",
   "component",
+  "isolated",
 ]);
 const unitIntegration = defineUnit(
   "unit:integration",

@@ -4,12 +4,13 @@ import { root } from "./step.ts";
 /**
  * The vitest project of a `*.test.ts` file:
  * - `sync` files leave no timer, socket or stub behind, so they share a process and load each module once.
- * - `component` files are asynchronous, and test one part against fakes.
+ * - `component` files are asynchronous, and test one part against fakes. They share processes too.
+ * - `isolated` files are component tests that touch global state or import other test files. Each gets a process.
  * - `integration` files start clusters, processes or a browser, or use the kernel.
  * - `mocked` files replace modules, which needs Vite's module runner.
  * - `slow` files are integration tests that only `test:long` runs.
  */
-type Project = "sync" | "component" | "integration" | "mocked" | "slow";
+type Project = "sync" | "component" | "isolated" | "integration" | "mocked" | "slow";
 
 const integration =
   /^(daemon|node|deploy|raft|test|cli\/ssh|worker\/features\/backups)\/|(^|\/)io\/|docker-|ui\/test\/usage/;
@@ -33,7 +34,14 @@ const slowFiles: readonly string[] = [
  * not need to be listed anywhere.
  */
 export function unitFiles(): Record<Project, string[]> {
-  const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [], slow: [] };
+  const files: Record<Project, string[]> = {
+    sync: [],
+    component: [],
+    isolated: [],
+    integration: [],
+    mocked: [],
+    slow: [],
+  };
   for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {
     files[getProject(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
   }
@@ -46,5 +54,6 @@ function getProject(file: string, source: string): Project {
   // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
   if (/^test\/model\/(model|faults\/faults|stacks\/stacks|storage\/copies)\.test\.ts$/.test(file)) return "sync";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
-  return integration.test(file) ? "integration" : "component";
+  if (integration.test(file)) return "integration";
+  return /\b(vi|process|globalThis)\.|\.test\.ts"/.test(source) ? "isolated" : "component";
 }
