@@ -74,7 +74,7 @@ test("part 1 of the tutorial prints the documented output", async () => {
 
 test("part 2 of the tutorial prints the documented output", async () => {
   // A pushed image takes the place of the registry's image.
-  await lab.run("skein image push postgres:17");
+  for (const stack of ["shop", "staging"]) await lab.run(`skein image push --stack ${stack} postgres:17`);
   await followSteps(partTwo);
   expect(await lab.run("skein volume ls")).toMatch(/^shop_data .* old copy/m);
   expect(await lab.run("skein stack logs --grep itme --tail 1 shop")).toContain("itme");

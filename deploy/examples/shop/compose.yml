@@ -13,7 +13,7 @@ services:
       update_config: { order: start-first }
       rollback_config: { order: start-first }
     x-skein:
-      http: { host: "${SHOP_HOST:?}", port: 8000, tls: "${SHOP_TLS:-auto}" }
+      http: { host: "${SHOP_HOST:?set it in .env}", port: 8000, tls: "${SHOP_TLS:-auto}" }
       release: { command: python3 migrate.py }
 
   worker:
