@@ -387,6 +387,10 @@ test("supports token sign-in and deploy previews on the remote API port", async 
   onTestFinished(() => other.close().then(() => remote.stop()));
   remote.grant("alice", { kind: "token", digest: sha256("skein_alice") }, { role: "deploy" });
   remote.base.node.rows = remote.node.rows;
+  // The leader computes the preview, so the manager must execute real commands.
+  new PlannedCluster(cluster);
+  const { submit, getComponent } = cluster.endpoint.manager;
+  Object.assign(remote.base.manager, { submit, getComponent });
   const port = await remote.listen({});
   for (const server of remote.servers) addDashboard(server, pages);
   await other.goto(`https://127.0.0.1:${port}/deploy`);

@@ -252,6 +252,17 @@ describe("check", () => {
     expect(await preview()).toEqual(await preview());
   });
 
+  test("warns if a file or an external secret would undo a rotation", async () => {
+    const file = { web: "secret=shop_key" };
+    const toSecrets = (content: string) => [cluster.admin.toFile("shop_key", content)];
+    for (const content of ["old", "new"])
+      expect((await cluster.deploy(file, { Secrets: toSecrets(content) })).Warnings).toEqual([]);
+    for (const Secrets of [[], toSecrets("old")])
+      expect((await cluster.admin.deploy(file, { Secrets, DryRun: true })).Warnings.join()).toContain(
+        "shop_key.2 with the older content",
+      );
+  });
+
   test("hides a stack from the users of other stacks", async () => {
     await cluster.deploy(chain(1));
     const other = new StackClient(cluster.world, { ...deployer, stacks: ["blog"] });

@@ -25,6 +25,7 @@ import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
+import { listRevertedSecrets } from "./reverted-secrets.ts";
 import { applyStep } from "./steps.ts";
 
 /** A deploy, or a rollback in the form of a deploy. */
@@ -83,7 +84,7 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
   const input = { ...actor, stack, dnsNames, rollbackTo, services: new Map(all.map((each) => [each.spec.Name, each])) };
   const outcome = createDraft(objects);
-  warnings.push(...files.warnings);
+  warnings.push(...files.warnings, ...(rollbackTo === undefined ? listRevertedSecrets(objects, stack, specs) : []));
   for (const step of order.steps) {
     warnings.push(...applyStep(outcome, step, input));
     releaseFreedPorts(outcome, step);
