@@ -37,7 +37,8 @@ test("ignores a PID file that names another process or a kernel thread", async (
 
 test("waits for a worker that outlives its master when stopping", async () => {
   const { master, start, haproxy, runDirectory } = startMaster("read line");
-  const worker = start("read line; head -c 50M /dev/zero | sha256sum; : > exited", master.stdout);
+  // The shell itself must be busy. If it waited for a child on a slow host, it would look like a hung process.
+  const worker = start("read line; i=0; while [ $i -lt 100000 ]; do i=$((i + 1)); done; : > exited", master.stdout);
   const server = createServer((socket) => socket.once("data", () => socket.end(`Pid: ${worker.pid}\n`)));
   await once(server.listen(haproxy.runtimeSocket), "listening");
   onTestFinished(() => void server.close());
