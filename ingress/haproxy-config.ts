@@ -28,7 +28,7 @@ import {
 } from "./path-patterns.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { listRatePeriods, localPeer, renderPeerLines } from "./rate-limit.ts";
-import { rejectedUploadRules } from "./rejected-upload.ts";
+import { rejectedUploadRules, renderRejectionRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
 import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
 import {
@@ -308,7 +308,8 @@ function renderBackend(backend: Backend, configDirectory: string): string {
   const { name, routeId = "", rules, slots } = backend;
   const { lines, checkerLinkFile, options = {}, authTarget, errorPage } = rules;
   return renderSection(`backend ${name} from routes`, [
-    `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
+    `acl is_allowed var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)}`,
+    ...renderRejectionRules(403, "deny", "!is_allowed"),
     ...(isPlain(rules) ? skipOptionRules : []),
     ...(errorPage === undefined ? [] : renderErrorPageRules(`${configDirectory}/${errorPage.file}`)),
     ...renderAdmissionRules(options),

@@ -1,3 +1,5 @@
+import { renderRejectionRules } from "./rejected-upload.ts";
+
 /*
  * HAProxy computes the hash of every user when it loads a user list, and blocks a thread for every request while it
  * hashes that request's password. A bcrypt hash can take a quarter of a second. The proxy therefore has no user lists.
@@ -43,7 +45,7 @@ function getCacheSocket(configDirectory: string): string {
 export function renderPasswordRules(configDirectory: string, linkFile: string): readonly string[] {
   return [
     `http-request lua.check_password ${getPasswordDirectory(configDirectory)}/${linkFile} ${getCacheSocket(configDirectory)}`,
-    "http-request auth realm Restricted if { var(txn.password) -m str wrong }",
+    ...renderRejectionRules(401, "auth realm Restricted", "{ var(txn.password) -m str wrong }"),
     'http-request return status 503 content-type text/plain string "the password could not be checked; try again\\n" unless { var(txn.password) -m str correct }',
   ];
 }

@@ -1,4 +1,5 @@
 import type { ProxyRoute } from "./proxy-state.ts";
+import { renderRejectionRules } from "./rejected-upload.ts";
 
 /*
  * The period of a stick table is fixed, so the routes with the same period share a table. The usual periods always have a
@@ -48,7 +49,12 @@ export function renderRateFrontendRules(periodsMs: readonly number[]): readonly 
 }
 
 export const rateBackendRules: readonly string[] = [
-  'http-request return status 429 content-type text/plain string "429 Too Many Requests\\n" hdr Cache-Control no-store hdr Retry-After %[var(req.period),add(999),div(1000)] if { sc0_gpc0_rate,sub(req.max_rate) -m int ge 0 }',
+  "acl is_over_limit sc0_gpc0_rate,sub(req.max_rate) -m int ge 0",
+  ...renderRejectionRules(
+    429,
+    'return status 429 content-type text/plain string "429 Too Many Requests\\n" hdr Cache-Control no-store hdr Retry-After %[var(req.period),add(999),div(1000)]',
+    "is_over_limit",
+  ),
   // Count only the accepted requests. Otherwise, a client that keeps retrying would never be served again.
   "http-request sc-inc-gpc0(0)",
 ];

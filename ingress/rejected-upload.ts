@@ -16,3 +16,16 @@ export const rejectedUploadRules: readonly string[] = [
   "http-after-response set-header Connection close if { var(txn.is_http1_upload) -m found } { status ge 300 }",
   ".endif",
 ];
+
+/**
+ * Returns the rules that reject a request with `action`. After that action, HAProxy 2 cancels an unfinished HTTP/2 upload,
+ * and clients then report a network error instead of the status. A Lua service discards the rest of the upload instead.
+ */
+export function renderRejectionRules(status: 401 | 403 | 429, action: string, condition: string): readonly string[] {
+  return [
+    ".if version_before(3.0)",
+    `http-request use-service lua.reject_${status} if !METH_GET HTTP_2.0 ${condition}`,
+    ".endif",
+    `http-request ${action} if ${condition}`,
+  ];
+}

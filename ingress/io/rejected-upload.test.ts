@@ -3,6 +3,7 @@ import { Agent, request } from "node:http";
 import { connect } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createProxy, createRoute, startTask } from "./test/harness.ts";
+import { OptionSite } from "./test/option-site.ts";
 
 /** Larger than all socket buffers between the client and the task. */
 const body = Buffer.alloc(32 * 2 ** 20);
@@ -67,5 +68,28 @@ test.each([
     response.resume();
     await once(outgoing, "close");
     expect([response.statusCode, outgoing.reusedSocket]).toEqual([status, isReused]);
+  }
+});
+
+test("does not cancel an HTTP/2 upload that a rate limit, an allow list or a password rejects", async () => {
+  const site = new OptionSite("HTTP/2");
+  const tasks = [await startTask("web")];
+  await site.deploy({
+    limited: { keys: { "rate-limit": "1/h" }, tasks },
+    denied: { keys: { allow: "192.0.2.1" }, tasks },
+    locked: { keys: { auth: "secret:users" }, tasks },
+  });
+  await site.send("limited/");
+  const responses = {
+    limited: { status: 429, headers: { "retry-after": "3600" } },
+    denied: { status: 403 },
+    locked: { status: 401, headers: { "www-authenticate": 'Basic realm="Restricted"' } },
+  };
+  for (const [name, expected] of Object.entries(responses)) {
+    const { stream, ...head } = await site.open(`${name}/`, { method: "POST", body: Buffer.alloc(2 ** 20) });
+    expect(head).toMatchObject(expected);
+    stream.resume();
+    await expect.poll(() => stream.closed, { timeout: 20_000 }).toBe(true);
+    expect(stream.rstCode, name).toBe(0);
   }
 });
