@@ -148,6 +148,20 @@ describe("a service with a limited restart policy", () => {
     expect(cluster.world.state.stack("shop")?.revisions.at(-1)?.state).toBe("succeeded");
   });
 
+  test.each([
+    [{ restart: "no", ports: [80] }, 1],
+    [{ restart: "no", healthcheck: { test: "true" } }, 1],
+    [{ restart: "on-failure" }, 1],
+    [{ restart: "no" }, 0],
+  ])("with %j and exit code 0 after an hour, an unchanged deploy starts %i tasks", async (keys, count) => {
+    const services = { seed: { image: "a", ...keys } };
+    await deploy({ services });
+    cluster.play("wait 3600000");
+    exitWith("complete");
+    await deploy({ services });
+    expect(listTasks().filter(isLive)).toHaveLength(count);
+  });
+
   test("an unchanged deploy replaces a task that a drain has stopped", async () => {
     await deploy(file("a"));
     for (const availability of ["drain", "active"]) await run("node", "update", `--availability=${availability}`, "m1");

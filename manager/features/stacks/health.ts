@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { parseStoredRoutes } from "../../../model/http/route.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
@@ -89,7 +90,7 @@ export function findUpdateFailure({ updateStatus: status, spec }: ConfiguredServ
   };
 }
 
-/** Whether a replica has failed or lost its node, and the restart policy has not replaced it. */
+/** Whether a replica has stopped without finishing its work, and the restart policy has not replaced it. */
 export function hasAbandonedReplica(view: View, service: ConfiguredService): boolean {
   const { spec } = service;
   if (isJob(spec) || isStopped(spec) || alwaysRestarts(service)) return false;
@@ -97,9 +98,21 @@ export function hasAbandonedReplica(view: View, service: ConfiguredService): boo
   return [...Map.groupBy(tasks.sort(compareByAge), ({ slot, nodeId }) => slot || nodeId).values()].some((slotTasks) => {
     const last = slotTasks.at(-1);
     if (last === undefined || slotTasks.some(isLive)) return false;
+    if (last.status.state === "complete") return isServer(service, last);
     // A global service needs no replacement for a task whose node no longer qualifies.
-    return spec.Mode.Global === undefined ? last.status.state !== "complete" : hasFailed(last);
+    return spec.Mode.Global === undefined || hasFailed(last);
   });
+}
+
+const serverUptimeMs = 10 * 60_000;
+
+/** A server exits with code 0 too, for example at a reboot. A long run with `restart: "no"` may be an import instead. */
+function isServer({ spec }: ConfiguredService, { status }: Task): boolean {
+  const { ContainerSpec, RestartPolicy } = spec.TaskTemplate;
+  const hasHealthCheck = (ContainerSpec.Healthcheck?.Test?.[0] ?? "NONE") !== "NONE";
+  const hasClients = (spec.EndpointSpec?.Ports ?? []).length + parseStoredRoutes(spec.Labels).length > 0;
+  const uptimeMs = status.timestamp - (status.runningAt ?? status.timestamp);
+  return hasHealthCheck || hasClients || (RestartPolicy?.Condition !== "none" && uptimeMs >= serverUptimeMs);
 }
 
 function alwaysRestarts({ spec }: ConfiguredService): boolean {
