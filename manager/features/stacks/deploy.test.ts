@@ -263,6 +263,13 @@ describe("check", () => {
       );
   });
 
+  test("warns before it ends a maintenance mode that a user has switched on", async () => {
+    await cluster.deploy({ web: `${route} skein.http.compress=true` });
+    cluster.updateService("web", "skein.http.maintenance=true");
+    const { Warnings } = await cluster.admin.deploy({ web: route }, { DryRun: true });
+    expect(Warnings).toEqual([expect.stringContaining("manually added label skein.http.maintenance")]);
+  });
+
   test("hides a stack from the users of other stacks", async () => {
     await cluster.deploy(chain(1));
     const other = new StackClient(cluster.world, { ...deployer, stacks: ["blog"] });

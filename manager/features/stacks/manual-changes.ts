@@ -1,10 +1,12 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { compareSpecsSafely } from "../../../model/compat/services.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
+import { isHttpLabel } from "../../../model/http/route.ts";
 import { keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isSameSpec } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges } from "../../../model/service/spec-change.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
 import type { IndexedView } from "../../store/reads.ts";
@@ -56,6 +58,21 @@ export function listManualChanges(view: View, stack: string, entries: readonly P
       .map((spec) => describeChanges(spec, current))
       .sort((left, right) => left.length - right.length);
     return [`service ${name} (${closest.join(", ")})`];
+  });
+}
+
+/** Warns about route labels that a user has added and the file lacks, such as maintenance mode or an allow list. */
+export function listDroppedRouteLabels(view: View, stack: string, specs: readonly ServiceSpec[]): readonly string[] {
+  const { versionsByName } = listRecentVersions(view, stack);
+  return specs.flatMap(({ Name, Labels }) => {
+    const recorded = versionsByName.get(Name)?.map((entry) => getSpec(view, entry).Labels);
+    const dropped = Object.keys(findStackService(view, stack, Name)?.spec.Labels ?? {}).filter(
+      (label) => isHttpLabel(label) && !(label in Labels) && recorded?.every((labels) => !(label in labels)),
+    );
+    return dropped.map(
+      (label) =>
+        `the deploy removes the manually added label ${label} from service ${Name}: to keep the label, add it to the file`,
+    );
   });
 }
 

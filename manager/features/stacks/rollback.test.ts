@@ -82,6 +82,15 @@ test("rejects a revision that is missing or has failed", async () => {
   await expect(rollBack({ To: 0 })).rejects.toThrow("has no revision 0");
 });
 
+test("restores a manual change with a second rollback", async () => {
+  for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+  cluster.updateService("web", "image=web:7");
+  await cluster.wait(10);
+  await rollBack({ To: 2 });
+  await rollBack();
+  expect(cluster.runningImages).toEqual(["web:7"]);
+});
+
 test("joins an unfinished rollback instead of undoing it", async () => {
   for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
   await cluster.admin.rollBack();

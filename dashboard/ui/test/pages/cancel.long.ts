@@ -86,7 +86,8 @@ test("aborts the requests of a deploy when the user stops it", async () => {
   await open("/deploy");
   await user.paste("name: blog\nservices: {web: {image: blog}}");
   await user.plan();
-  const held = holdCommandsAfter(0);
+  // The first command is the dry run that confirms the plan.
+  const held = holdCommandsAfter(1);
   await user.press("Deploy");
   await waitUntil(() => held.length === 1);
   await user.press("Stop deploy");

@@ -77,7 +77,7 @@ function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
   const { id: stack, rollbackTo } = proposal;
   const checked = checkProposal(draft, proposal, actor);
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
-  const baseline = rollbackTo === undefined ? findBaseline(draft, stack) : undefined;
+  const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack);
   const imported = baseline?.needsImport === true ? recorder.recordImport(baseline) : undefined;
   const contents = recorder.recordRevision(checked, imported);
   const response = {

@@ -8,7 +8,7 @@ import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { listDeploys, listServices } from "../history.ts";
-import { findBaseline, listManualChanges } from "../manual-changes.ts";
+import { findBaseline, listDroppedRouteLabels, listManualChanges } from "../manual-changes.ts";
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
@@ -45,6 +45,8 @@ function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
   const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
   const changes = isAtomic === true ? listManualChanges(draft, id, findBaseline(draft, id).kept) : [];
   const warnings = changes.map((change) => `if this deploy fails, its rollback undoes a manual change: ${change}`);
+  const specs = services.map(({ spec }) => spec);
+  warnings.push(...listDroppedRouteLabels(draft, id, specs));
   const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
   return { ...request, pruned, warnings: [...request.warnings, ...warnings] };
 }
