@@ -8,10 +8,11 @@ import { getNodeName, type Problem } from "../../../api/doctor/report.ts";
 import type { DoctorPort } from "../../../api/doctor/run.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
 import { createResolver, resolveAddresses } from "../acme/io/dns-lookup.ts";
+import { findDnsProblems } from "../public-dns/problems.ts";
 import { findSoleNodes, listKnownAddresses, type SoleNode } from "../public-dns/sole-node.ts";
 import { labelCommand } from "../public-dns/targets.ts";
 
-/* Finds the route hosts that resolve to only one of several ingress nodes. */
+/* Finds the route hosts that resolve to only one of several ingress nodes. The doctor also reports DNS problems. */
 
 interface HostLookup {
   readonly host: string;
@@ -27,6 +28,16 @@ export async function checkRouteHosts(
   nodes: readonly Node[],
   { manager, report }: Pick<DoctorPort, "manager" | "report">,
 ): Promise<void> {
+  // A finding needs a node, and a manager maintains the records.
+  const subject = nodes.find((node) => node.manager !== undefined);
+  if (subject !== undefined) {
+    for (const { title, cause, command } of findDnsProblems(manager.view()))
+      report.add("public-address", [subject], {
+        cause: `${title}: ${cause}`,
+        fix: `run \`${command}\``,
+        isWarning: true,
+      });
+  }
   const lookups = await lookUpHosts(manager.view());
   if (lookups.length === 0) return;
   for (const node of listIngressNodes(manager.view()).filter(({ id }) => nodes.some((tested) => tested.id === id))) {
@@ -51,7 +62,7 @@ function listProblems(lookups: readonly HostLookup[], node: Node): readonly Prob
   return [
     certain.length > 0 && {
       cause: `${formatHosts(certain)} ${certain.length === 1 ? "resolves" : "resolve"} only to ${name}, so clients would not reach the other ingress nodes if ${name} failed`,
-      fix: "use health-driven DNS (`skein ingress update --dns-name-add`), a floating IP or a load balancer",
+      fix: "use health-driven DNS (`skein ingress update --dns-name-add`), a floating IP or a load balancer; after such a change, wait until the previous TTL has expired",
     },
     possible.length > 0 && {
       cause: `${formatHosts(possible)} may resolve only to ${name}, whose public address is not known`,

@@ -29,12 +29,10 @@ export function applyNameChanges(
 export function checkNameChanges(view: View, { addedNames = [], removedNames = [] }: IngressUpdate): readonly string[] {
   const warnings = removedNames
     .filter((name) => !addedNames.includes(name))
-    .map(
-      (name) =>
-        `the records of ${name} remain, but are no longer updated: delete them at the DNS provider if they are unused`,
-    );
+    .map((name) => `${name} is no longer updated: any A and AAAA records remain at the DNS provider`);
   if (addedNames.length === 0) return warnings;
   requireCapability(listManagersWithout(view.nodes(), "publicDns"), "publicDns");
+  warnings.push('the records are updated in the background: run "skein ingress inspect" in a minute to check them');
   const missing = describeMissingAddresses(view);
   if (missing !== undefined) warnings.push(`${missing}: run "${labelCommand}"`);
   if (view.cluster()?.schedulesSuspendedAt !== undefined)

@@ -2,6 +2,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import { getFamily } from "../../../../base/ip/address.ts";
 import { getPublicAddresses } from "../../../../model/http/public-address.ts";
 import type { AddressStatus } from "../../../../model/http/public-dns.ts";
+import { getConditions } from "../../../../model/node/condition.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
 import type { Targets } from "./targets.ts";
 
@@ -32,8 +33,13 @@ export class AddressHealth {
     this.#leaderId = leaderId;
   }
 
-  /** Records one round of probes. `now` is a monotonic time. */
-  update(targets: Targets, outcomes: ReadonlyMap<string, ProbeOutcome>, now: number): readonly AddressStatus[] {
+  /** Records one round of probes. `now` is a monotonic time. `unreachablePeers` is the leader's own report. */
+  update(
+    targets: Targets,
+    outcomes: ReadonlyMap<string, ProbeOutcome>,
+    now: number,
+    unreachablePeers: readonly string[],
+  ): readonly AddressStatus[] {
     this.#histories = new Map(
       [...outcomes].map(([address, outcome]) => [address, extendHistory(this.#histories.get(address), outcome)]),
     );
@@ -42,7 +48,7 @@ export class AddressHealth {
     const healthySince = new Map<string, number>();
     const statuses = [...targets].map(([address, nodes]): AddressStatus => {
       const best = nodes
-        .map((node) => this.#evaluate(node, address))
+        .map((node) => this.#evaluate(node, address, unreachablePeers))
         .reduce((left, right) => (healthOrder.indexOf(right.health) < healthOrder.indexOf(left.health) ? right : left));
       const status = { address, ...best, ...(outcomes.get(address) === "ok" && { isVerified: true as const }) };
       if (best.health !== "stable") return status;
@@ -54,13 +60,23 @@ export class AddressHealth {
     return statuses;
   }
 
-  #evaluate(node: Node, address: string): Evaluation {
+  #evaluate(node: Node, address: string, unreachablePeers: readonly string[]): Evaluation {
     const isUnknown = node.status.state === "unknown";
     if (!isUnknown && node.spec.Availability === "drain") return { health: "failed", reason: "the node is drained" };
     const own = this.#histories.get(address);
     if (own === undefined)
       return { health: "uncertain", reason: "the address is probed once the cluster has an HTTP route" };
     if (isUnknown) return { health: "uncertain", reason: "the node has not reconnected to the leader yet" };
+    if (getConditions(node).some(({ kind }) => kind === "no-data-path"))
+      return { health: "failed", reason: "the node has no data path to the other nodes" };
+    // Its proxy may respond on a public interface, but cannot reach other nodes. The kernel answers the mesh probes, so
+    // they still succeed if only skeind has stopped.
+    if (
+      (this.#faultRounds.get(node.id) ?? 0) >= maxFailures &&
+      node.status.state === "down" &&
+      unreachablePeers.includes(node.id)
+    )
+      return { health: "failed", reason: "the node is cut off from the cluster's network" };
     if (own.hasResponded || this.#canProbe(node, address)) return evaluateProbes(node, own);
     const sibling = getPublicAddresses(node)
       .map((other) => this.#histories.get(other))

@@ -127,6 +127,20 @@ test("changes nothing for an unknown node after an election, and withdraws it on
   expect(await watch(8)).toEqual([`-${w1}`]);
 });
 
+test("withdraws a down node that responds on its public address, but not on the routing mesh", async () => {
+  site.report("m1", "ready", { unreachablePeers: ["w1"] });
+  expect(await watch(60)).toEqual([]);
+  site.report("w1", "down");
+  expect(await watch(18)).toEqual([`-${w1}`]);
+});
+
+test("withdraws a ready node that has no data path", async () => {
+  for (const node of ["m1", "w2"]) site.report(node, "ready", { unreachablePeers: ["w1"] });
+  site.report("w1", "ready", { meshReach: "none" });
+  site.script.run("wait 30000");
+  expect(await watch(6)).toEqual([`-${w1}`]);
+});
+
 test("writes nothing without quorum", async () => {
   fail("w1");
   hasQuorum = false;

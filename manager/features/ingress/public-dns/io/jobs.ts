@@ -70,7 +70,8 @@ class Prober implements Job {
       addresses.map(async (address) => [address, await this.#probe(address, signal)] as const),
     );
     signal.throwIfAborted();
-    const statuses = this.#health.update(listTargets(view()), new Map(outcomes), startedAt);
+    const unreachablePeers = view().node(this.#port.self)?.description?.unreachablePeers ?? [];
+    const statuses = this.#health.update(listTargets(view()), new Map(outcomes), startedAt, unreachablePeers);
     if (!isDeepStrictEqual(statuses, view().ingress()?.publicAddresses))
       await submit({ kind: "savePublicAddresses", statuses }, signal);
     this.hasCommitted = true;

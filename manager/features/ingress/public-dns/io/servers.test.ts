@@ -177,6 +177,13 @@ describe("doctor and node outage", () => {
     expect((await run("node outage w2")).stderr).toBe("");
   });
 
+  test("name an ingress node that is missing from a managed DNS name", async () => {
+    const { site, run } = await start();
+    site.configure({ DnsNamesAdd: ["edge.corp.test"] });
+    site.updateNode("w2", { Labels: {} });
+    expect((await run("doctor")).stdout).toContain("no public address is known for w2");
+  });
+
   test("report a lookup that the nameserver rejects", async () => {
     const { site, run } = await start();
     site.script.run("create elsewhere skein.http.host=other.test skein.http.port=80 skein.http.tls=off");
