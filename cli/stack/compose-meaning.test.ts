@@ -170,11 +170,37 @@ describe("a service with a limited restart policy", () => {
   });
 });
 
-test("warns if a service leaves its volume for a volume that is not external", async () => {
-  const file = (data: object) => ({ services: { db: { image: "a", volumes: ["data:/a"] } }, volumes: { data } });
-  await deploy(file({ name: "fixed" }));
-  expect((await tryDeploy(file({}))).stderr).toMatch(/shop_data replaces fixed.*"name: fixed"/);
-  expect((await tryDeploy(file({ external: true }))).stderr).not.toContain("replaces");
+test("warns if a service loses the mount that has its data", async () => {
+  const file = (...volumes: string[]) => ({ services: { db: { image: "a", volumes } }, volumes: { data: {} } });
+  await deploy(file("/srv:/a"));
+  expect((await tryDeploy(file("data:/a"))).stderr).toContain("no longer mounts /srv");
+  expect((await tryDeploy(file())).stderr).toContain("no longer mounts shop_data");
+});
+
+test.each([
+  [{ replicas: 2 }, {}, true],
+  [{}, { driver_opts: { type: "tmpfs", device: "tmpfs" } }, true],
+  [{}, {}, false],
+  [{ replicas: 2 }, { driver_opts: { type: "nfs" } }, false],
+  [{ replicas: 2, placement: { constraints: ["node.hostname == w1"] } }, {}, false],
+])("a reader with %j of the shared volume %j gets a warning: %s", async (settings, data, isReported) => {
+  cluster.play("nodes w1");
+  const web = { image: "b", volumes: ["data:/a:ro"], deploy: settings };
+  const { stderr } = await tryDeploy({
+    services: { app: { image: "a", volumes: ["data:/a"] }, web },
+    volumes: { data },
+  });
+  expect(stderr).toMatch(isReported ? /gets an empty copy/ : /^$/);
+});
+
+test.each([
+  ["A=staging", /still get the values/],
+  ["B=added", /^$/],
+])("checks whether %s in a second --env-file overrides the containers' .env", async (line, warning) => {
+  writeFileSync(`${directory}/.env`, "A=production");
+  writeFileSync(`${directory}/more.env`, line);
+  writeFileSync(`${directory}/compose.yml`, "services: { a: { image: a, env_file: .env } }");
+  expect((await run("stack", "config", "--env-file=.env", "--env-file=more.env")).stderr).toMatch(warning);
 });
 
 test("names the stack that owns a network with a fixed name", async () => {

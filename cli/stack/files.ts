@@ -65,7 +65,7 @@ export async function loadFiles(
     variables,
     profiles: profiles.flatMap((name) => name.split(",")).map((name) => name.trim()),
     readText,
-    replacedEnvFile: envFiles.length === 0 || envFiles.includes(defaultEnvFile) ? undefined : defaultEnvFile,
+    replacedEnvFile: envFiles.every((path) => path === defaultEnvFile) ? undefined : defaultEnvFile,
     stack,
     skipInterpolation,
     defersUnsupportedKeys: !skipInterpolation,

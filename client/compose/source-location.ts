@@ -24,7 +24,7 @@ export interface LoadContext {
   readonly variables: Variables;
   /** Reads a file that a compose file references. Returns undefined if the file does not exist. */
   readonly readText: (path: string) => string | undefined;
-  /** The path of the .env file, if --env-file is used instead of it. */
+  /** The path of the .env file, if --env-file names another file. */
   readonly replacedEnvFile?: string | undefined;
   readonly skipInterpolation?: boolean;
   /** True if the text was pasted, in which case `directory` is not a real path. */

@@ -11,7 +11,7 @@ import { checkExternalNetworks, listNetworkWarnings } from "./networks.ts";
 import { mayShareNetwork } from "./origin.ts";
 import { type Deployment, type FileService, listPrunedKeys, type StackRequest } from "./request.ts";
 import { listStackServices } from "./services.ts";
-import { listReplacedVolumeWarnings, listSharedVolumeWarnings } from "./shared-volumes.ts";
+import { listSharedVolumeWarnings, listSplitVolumeWarnings, listUnmountedDataWarnings } from "./shared-volumes.ts";
 import { listRouteHints } from "./traefik.ts";
 import { enforceStrict } from "./warnings.ts";
 
@@ -31,7 +31,8 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
     ...(await listNetworkWarnings(api, stack, plan.networks)),
     ...(await listSharedVolumeWarnings(api, deployment)),
     ...(await listAdoptedVolumeWarnings(api, deployment)),
-    ...listReplacedVolumeWarnings(deployment),
+    ...(await listSplitVolumeWarnings(api, deployment)),
+    ...listUnmountedDataWarnings(deployment),
     ...listReservedNameWarnings(deployment),
   ];
   for (const warning of warnings) terminal.warn(`${warning}\n`);

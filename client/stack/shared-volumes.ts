@@ -1,5 +1,6 @@
-import type { Service } from "../../model/api/responses.ts";
+import type { Info, Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
+import type { Mount, ServiceSpec } from "../api/service-spec.ts";
 import { listLocalMounts } from "../compose/convert/local-mounts.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { isExternal } from "../compose/schema/parsers.ts";
@@ -46,20 +47,61 @@ export async function listSharedVolumeWarnings(api: Api, deployment: Deployment)
   });
 }
 
-/** Warns if a service leaves its data behind, for example because the volume's key or `name` has changed. */
-export function listReplacedVolumeWarnings({ services }: Deployment): readonly string[] {
-  const warnings = services.flatMap(({ before, spec }) => {
-    const mounts = spec.TaskTemplate.ContainerSpec.Mounts ?? [];
-    return (before?.Spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(({ Type, Source, Target, ReadOnly }) => {
-      const next = mounts.find((mount) => mount.Target === Target);
-      // An external volume has no stack label. The user has prepared it, for example with a restore.
-      if (next?.VolumeOptions?.Labels?.[namespaceLabel] === undefined) return [];
-      if (!Source || ReadOnly === true || mounts.some((mount) => mount.Source === Source)) return [];
-      const fix = Type === "bind" ? "restore the bind mount" : `set "name: ${Source}" on the volume`;
-      return escapeLine(
-        `warning: volume ${next.Source} replaces ${Source}, whose data is neither copied nor deleted: to keep using that data, ${fix}`,
-      );
-    });
+/** Warns if a service leaves its data behind. The managers report a volume that an empty volume replaces. */
+export function listUnmountedDataWarnings({ services }: Deployment): readonly string[] {
+  const kept = new Set(services.flatMap(({ spec }) => listMounts(spec)).map(({ Source }) => Source));
+  const sources = services.flatMap(({ before, spec }) =>
+    listMounts(before?.Spec).flatMap(({ Type, Source, Target, ReadOnly }) => {
+      const next = listMounts(spec).find((mount) => mount.Target === Target);
+      const getsVolume = next?.Type === "volume" && Boolean(next.Source);
+      const isLeft = Type === "volume" ? !getsVolume : getsVolume;
+      return Source && isLeft && ReadOnly !== true && !kept.has(Source) ? [Source] : [];
+    }),
+  );
+  return [...new Set(sources)].map((source) =>
+    escapeLine(
+      `warning: the stack no longer mounts ${source}, whose data is neither copied nor deleted: to keep using that data, restore the mount`,
+    ),
+  );
+}
+
+/**
+ * Warns if services begin to share a volume, but their tasks can spread over several nodes. Volume affinity keeps only
+ * single replicas together, and ignores a volume in memory.
+ */
+export async function listSplitVolumeWarnings(api: Api, { services }: Deployment): Promise<readonly string[]> {
+  const uses = services.flatMap(({ spec, before }) =>
+    listMounts(spec)
+      .filter(({ Type, Source }) => Type === "volume" && Source && !Source.includes("{{"))
+      .map((mount) => ({
+        spec,
+        mount,
+        isNew: listMounts(before?.Spec).every(({ Source }) => Source !== mount.Source),
+      })),
+  );
+  const warnings = [...Map.groupBy(uses, ({ mount }) => mount.Source)].flatMap(([name, users]) => {
+    const names = [...new Set(users.map(({ spec }) => spec.Name))];
+    // Global services share a volume on each node.
+    if (names.length < 2 || users.every(({ spec }) => spec.Mode.Global) || !users.some(({ isNew }) => isNew)) return [];
+    if (!users.some(({ spec, mount }) => mayGetOwnCopy(spec, mount))) return [];
+    return escapeLine(
+      `warning: services ${names.join(", ")} share volume ${name}, but a task on another node gets an empty copy: pin them to one node with a node.hostname constraint, or use network storage`,
+    );
   });
-  return [...new Set(warnings)];
+  return warnings.length === 0 || (await api.get<Info>("/info")).Swarm.Nodes === 1 ? [] : warnings;
+}
+
+function mayGetOwnCopy({ Mode, TaskTemplate }: ServiceSpec, { VolumeOptions }: Mount): boolean {
+  const isPinned = TaskTemplate.Placement?.Constraints?.some((text) =>
+    /node\.(hostname|id|labels\S+?)\s*==/.test(text),
+  );
+  // The driver of an external volume, which has no stack label, is unknown.
+  if (isPinned === true || VolumeOptions?.Labels?.[namespaceLabel] === undefined) return false;
+  const { Name = "local", Options } = VolumeOptions.DriverConfig ?? {};
+  if (Name !== "local" || Options?.["type"] !== undefined) return Options?.["type"] === "tmpfs";
+  return Mode.Global !== undefined || (Mode.Replicated?.Replicas ?? 1) > 1;
+}
+
+function listMounts(spec: ServiceSpec | undefined): readonly Mount[] {
+  return spec?.TaskTemplate.ContainerSpec.Mounts ?? [];
 }

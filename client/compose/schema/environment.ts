@@ -49,16 +49,22 @@ function readEnvFile(value: unknown, location: SourceLocation, earlier: Variable
   const content = readReferencedFile(path, location);
   if (content === undefined) return required === false ? {} : fail(location, `${path}: no such file`);
   if (resolve(source.directory, path) === source.replacedEnvFile)
-    warn(
-      location,
-      `the containers still get the values in ${path}, because --env-file applies only to the variables in the compose file: select this file with a variable, or also pass it to --env-file`,
-    );
+    warnIfVariablesDiffer({ name: path, text: content }, location);
   if (format === "raw") return parseKeyValues(parseEnvFile(content, source.variables, path));
   if (format === "compose") return parseDotenv([{ name: path, text: content }], source, earlier);
   const { singleLine, multiLine } = splitMultilineValues(content);
   const literalValues = parseLiterally({ name: path, text: singleLine }, location);
   warnIfDockerComposeParsesDifferently(literalValues, { name: path, text: singleLine }, location);
   return { ...literalValues, ...parseDotenv([{ name: path, text: multiLine }], source) };
+}
+
+function warnIfVariablesDiffer(file: DotenvFile, location: SourceLocation): void {
+  const values = Object.entries(tryParseDotenv(file, location) ?? {});
+  if (values.every(([key, value]) => location.source.variables[key] === value)) return;
+  warn(
+    location,
+    `the containers still get the values in ${file.name}, because --env-file applies only to the variables in the compose file: select this file with a variable`,
+  );
 }
 
 const composeFormatHint = `add "${envFileFormatKey}: compose" at the top level of the compose file`;
