@@ -80,7 +80,8 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
 export function findUpdateFailure({ updateStatus: status, spec }: ConfiguredService): Failed | undefined {
   if (status === undefined || !getReportedUpdateState(status).endsWith("paused") || isStopped(spec)) return undefined;
   const { hold, state, message, failure } = status;
-  if (hold?.phase === "canary_ready") return undefined;
+  // The node of a release command may only be restarting skeind, so an unknown result fails only with the timeout.
+  if (hold?.phase === "canary_ready" || hold?.phase === "release_unknown") return undefined;
   const isRelease = hold !== undefined && !isCanaryPhase(hold);
   return {
     kind: "failed",
