@@ -76,6 +76,9 @@ export function buildProxyState(
       trustedProxies,
       expectsProxyProtocol: expectsProxyProtocol === true,
       isOutOfService: lacksCertificates || (self?.kind === "self" && self.isDrained === true),
+      hasUnreachableRoute: services
+        .flatMap((service) => service.routes)
+        .some(({ backends }) => backends.length > 0 && backends.every(({ address }) => unresponsive.has(address))),
       ...(acmeThumbprint !== undefined && { acmeThumbprint }),
     },
     rejections,

@@ -30,7 +30,13 @@ import type { ProxyState } from "./proxy-state.ts";
 import { listRatePeriods, localPeer, renderPeerLines } from "./rate-limit.ts";
 import { rejectedUploadRules, renderRejectionRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
-import { challengeResponders, challengeScheme, httpsRedirectBackend, outOfServiceKey } from "./route-map.ts";
+import {
+  challengeResponders,
+  challengeScheme,
+  httpsRedirectBackend,
+  outOfServiceKey,
+  unreachableKey,
+} from "./route-map.ts";
 import {
   getStaticOptions,
   maintenanceRule,
@@ -84,6 +90,9 @@ const defaultLines: readonly string[] = [
   `log ring@${accessLogRing} len 2048 local0`,
   "balance roundrobin",
   "timeout connect 2s",
+  // Without this setting, a probe may take its whole interval to connect. After packet loss, the task would then stay
+  // out of rotation until the kernel's next SYN retransmission, which can be a minute later.
+  "timeout check 2s",
   "timeout http-request 15s",
   "timeout http-keep-alive 75s",
   // Event streams, gRPC streams and WebSockets may be idle for a long time.
@@ -246,6 +255,7 @@ function renderHealthRules(mapFile: string): readonly string[] {
     `http-request return status ${status} content-type text/plain string "${text}\\n" hdr Cache-Control no-store if { path ${healthPath} }`;
   return [
     `${respond(503, "out of service")} { str(${outOfServiceKey}),map_beg(${mapFile}) -m found }`,
+    `${respond(503, "out of service")} { query -m str strict } { str(${unreachableKey}),map_beg(${mapFile}) -m found }`,
     respond(200, "ok"),
   ];
 }

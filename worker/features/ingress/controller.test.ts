@@ -147,6 +147,7 @@ test("omits tasks on unresponsive nodes unless no other task is left", async () 
     "10.0.2.2",
     "10.0.1.2,10.0.2.2",
   ]);
+  expect(fake.applied.map(({ hasUnreachableRoute }) => hasUnreachableRoute)).toEqual([false, false, true]);
 });
 
 test("aborts the requests to an unresponsive task once, after it has left the route", async () => {
