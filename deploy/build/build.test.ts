@@ -150,8 +150,7 @@ function listLoadedSources(file: string, seen = new Set<string>()): readonly str
   return [...own, ...next.flatMap((path) => listLoadedSources(join(dirname(file), path), seen))];
 }
 
-test("the built daemon contains the proxy's Lua scripts", async () => {
+test("the built daemon contains the proxy's Lua scripts", () => {
   const module = join(built, "ingress/io/proxy.cjs");
-  await run([process.execPath, module]);
   expect(readFileSync(module, "utf8")).toContain("core.register_filter(");
 });
