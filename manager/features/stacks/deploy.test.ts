@@ -174,6 +174,17 @@ describe("failure", () => {
     expect(cluster.states).toEqual(["succeeded", "succeeded"]);
   });
 
+  test("is not caused by a short outage of the node that runs the release command", async () => {
+    await cluster.admin.deploy({ web: migrating(1).web });
+    const [{ id: nodeId }] = cluster.world.state.nodes();
+    for (const state of ["down", "ready"] as const) {
+      await cluster.wait(2);
+      cluster.world.observe({ kind: "nodeStatus", nodeId, state, message: "" });
+    }
+    await cluster.finish();
+    expect([cluster.states, cluster.commands]).toEqual([["succeeded"], ["app:1"]]);
+  });
+
   test("is sent to webhooks, although the rollback has left every service healthy", async () => {
     for (const tag of [1, "bad"]) await cluster.deploy(chain(tag), { Atomic: true });
     expect(findNotices(cluster.world.state, cluster.world.now)).toMatchObject([
