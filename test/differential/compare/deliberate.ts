@@ -141,11 +141,13 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
       swarm.split(", ").some((record) => record === skein),
   },
   {
-    subject: "Labels, `Dns`, `DnsOptions` and `DriverOpts` of containers",
+    subject: "Labels, `Dns` and `DnsOptions` of task containers; `DriverOpts` of all containers",
     swarm: "only the user's",
     skein: "also `skein.*` entries and Skein's resolver",
     reason: "Skein configures the engine through its public API.",
-    matches: onlySkein(/container .*: (Config\.Labels\.skein\.|HostConfig\.Dns(Options)?\.|.*\.DriverOpts\.skein\.)/),
+    matches: onlySkein(
+      /^task-container .*: (Config\.Labels\.skein\.|HostConfig\.Dns(Options)?\.)|container .*\.DriverOpts\.skein\./,
+    ),
   },
   {
     subject: "`NetworkMode` of a task's container",
