@@ -1,3 +1,4 @@
+import { escapeLine } from "../../client/text/escape.ts";
 import { command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { stringFlag } from "../flag.ts";
@@ -23,7 +24,7 @@ export const revert = command({
     if (values["dry-run"] === true) return printDryRun(context, effects);
     await confirmDataLoss(context, { yes: values.yes, summary: formatEffects(effects).join("\n") });
     await context.api.post(`${getVolumePath(name)}/revert`, { query });
-    context.terminal.printLine(name);
+    for (const effect of effects) context.terminal.printLine(escapeLine(`Done: ${effect}.`));
     return 0;
   },
 });

@@ -191,7 +191,11 @@ export function forgetVolume(
   const { name, nodeId } = command;
   const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
-  return { id: copy.id, warnings: abandonCopy(draft, copy, { decidedAt: getDecisionTime([copy], now) }, now) };
+  const warnings = abandonCopy(draft, copy, { decidedAt: getDecisionTime([copy], now) }, now);
+  const standby = describeStandbyOf(draft, name, ({ from }) => from === nodeId && !isOutOfUse(copy), {
+    isSelected: true,
+  });
+  return { id: copy.id, warnings: warnings.concat(standby ?? []) };
 }
 
 function requireCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {

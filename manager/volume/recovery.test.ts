@@ -73,3 +73,15 @@ test("names the other old copy when only one of two volumes was switched back", 
   scenario.world.mustRun({ kind: "useVolume", name: "data", nodeId: "m1", allowEmpty: false });
   expect(scenario.run("scale db 1")).toContain('"skein volume use wal --node m1"');
 });
+
+test("keeps a sidecar next to the replica whose new volume it starts to share", () => {
+  const scenario = new ScenarioRunner();
+  const stack = "label=com.docker.stack.namespace=shop";
+  const script = [
+    `store m1; holds m1; create db ${stack} volume=data:/data volume+=up:/up; create side ${stack} volume=data:/data:ro`,
+    "work; holds m1 data up; nodes w1; store w1; holds w1; scale db 0; work",
+    "update db volume=new:/data volume+=up:/up; update side volume=new:/data:ro; work",
+  ];
+  for (const line of script.join("; ").split("; ")) scenario.run(line);
+  expect(scenario.run("tasks side")).toContain("side.1b running on m1");
+});

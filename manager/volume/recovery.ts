@@ -7,6 +7,7 @@ import { backupLabel } from "../../model/labels/features/backups.ts";
 import { getNodeName } from "../../model/node/description.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { Task } from "../../model/task/task.ts";
 import {
   getOldCopy,
   getReservation,
@@ -17,6 +18,7 @@ import {
 import {
   type CompleteStandby,
   findService,
+  listCompleteStandbys,
   listStandbyCopies,
   listUnownedStandbys,
 } from "../../model/volume/standby.ts";
@@ -199,4 +201,18 @@ export function describeNewerStandby(
   return dataAt === undefined
     ? undefined
     : describeStandbyOf(view, chosen.name, ({ capturedAt }) => capturedAt > dataAt, options);
+}
+
+/** Returns the advice for a task that waits because of an old copy, if that node has newer data in a standby copy. */
+export function findNewerStandbyHint(
+  view: View,
+  { serviceId, serviceName, slot }: Task,
+  old: Volume,
+): string | undefined {
+  const standby = listCompleteStandbys(view, serviceId, slot).find(
+    ({ to, volumes, capturedAt }) =>
+      to === old.nodeId && volumes.includes(old.name) && capturedAt > (getRetirementTime(old) ?? 0),
+  );
+  if (standby === undefined || getReservation(old) !== undefined) return undefined;
+  return `for newer data, ${formatFailoverHint(serviceName, `${formatSlotFlag(view.service(serviceId), slot)} --copy ${standby.id}`)}`;
 }

@@ -1,3 +1,4 @@
+import { getIfSupported } from "../../../client/compat/routes.ts";
 import { describeTaskOutput } from "../../../client/service/task-output.ts";
 import { describeKeptCopies, describeStandby } from "../../../client/standby.ts";
 import type { Terminal } from "../../../client/terminal.ts";
@@ -5,6 +6,7 @@ import { escapeLine } from "../../../client/text/escape.ts";
 import { compareNatural } from "../../../client/text/strings.ts";
 import type { Explanation } from "../../../model/api/responses.ts";
 import type { RouteSummary } from "../../../model/api/route-responses.ts";
+import type { VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { type Context, command } from "../../command.ts";
 import { buildRouteListing, listRouteProblems } from "../../route/listing.ts";
 import { formatFlag, type Listing, printList } from "../../template/list.ts";
@@ -56,6 +58,7 @@ export const explain = command({
       terminal.printLine(escapeLine(`To try again, run: skein service restart ${response.ServiceName}`));
       terminal.printLine("");
     }
+    if (isTable) await printRecoveries(context, response);
     if (isTable) await printFailures(context, response);
     printList(terminal, buildExplanationListing(response), values);
     if (isTable) printConditions(terminal, response);
@@ -63,6 +66,14 @@ export const explain = command({
     return 0;
   },
 });
+
+async function printRecoveries({ api, terminal }: Context, { ServiceName }: Explanation): Promise<void> {
+  const copies = (await getIfSupported<readonly VolumeCopy[]>(api, "/skein/v1/volumes")) ?? [];
+  const lines = copies
+    .filter(({ Services, Recovery }) => Recovery !== undefined && Services.includes(ServiceName))
+    .map(({ Hostname, Recovery }) => `The data on ${Hostname} is unavailable: ${Recovery}`);
+  for (const line of new Set(lines)) terminal.print(`${escapeLine(line)}\n\n`);
+}
 
 async function printFailures(context: Context, { Failures = [] }: Explanation): Promise<void> {
   for (const [taskId, failures] of Map.groupBy(Failures, ({ TaskID }) => TaskID)) {

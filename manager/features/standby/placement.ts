@@ -11,7 +11,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, getStandbyState, isOutOfUse } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import {
   findService,
@@ -21,6 +21,7 @@ import {
   unknownOrigin,
 } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { isNodeLost } from "../../operations/replica.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -151,7 +152,8 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
     service !== undefined &&
     getStandbyPolicy(service.spec) !== undefined &&
     listSlots(view, service).includes(standby.slot);
-  if (retiredAt === undefined) return isWanted ? [] : [{ kind: "retire", standby }];
+  if (retiredAt === undefined)
+    return isWanted && !isSourceForgotten(view, service, standby) ? [] : [{ kind: "retire", standby }];
   const isExpired = now - retiredAt >= lastCopyRetentionMs;
   const isOnRemovedNode = to !== undefined && view.node(to) === undefined;
   // A copy of unknown origin never expires, because no other copy is known to have its data. Its node reports it again.
@@ -164,6 +166,12 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
   const isClean = (id: NodeId | undefined): boolean =>
     id === undefined || cleanedNodes.includes(id) || view.node(id) === undefined;
   return to === undefined || (isClean(from) && isClean(to)) ? [{ kind: "drop", standby }] : [];
+}
+
+/** Whether a user has abandoned the source, and the replica has no other data yet. The copy then becomes a kept copy. */
+function isSourceForgotten(view: View, service: Service, { slot, from, volumes }: Standby): boolean {
+  const copies = volumes.flatMap((name) => view.volume(volumeId(from, name)) ?? []);
+  return isNodeLost(view, from) && copies.every(isOutOfUse) && findSource(view, service, slot) === undefined;
 }
 
 function isCopyNeeded(

@@ -3,6 +3,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
+import { findProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { joinCommand } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -10,6 +11,7 @@ import { volumeReport } from "../../plan/scenario/volumes.ts";
 import { dayMs, minuteMs } from "../backups/control/test/simulation.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { planStandbyJobs } from "./io/planner.ts";
+import { isKeptCopy } from "./kept-copies.ts";
 import { createCluster } from "./test/cluster.ts";
 
 /** The service db runs on w1, and has its standby copy on w2. */
@@ -202,4 +204,35 @@ test("distinguishes a deleted volume from a down node", () => {
   expect(isVolumeMissing()).toBe(true);
   cluster.setStatus("w1", "down");
   expect(isVolumeMissing()).toBeUndefined();
+});
+
+test("leads from a forgotten copy to the standby copy, and not to the old copy next to it", () => {
+  const { cluster, removeNode, select } = failOver();
+  cluster.setStatus("w1", "ready");
+  cluster.wait(minuteMs);
+  cluster.plan();
+  cluster.refresh();
+  const { id } = cluster.active();
+  const listTasks = () => cluster.state.tasksOfService(cluster.service.id).filter(isLive);
+  cluster.setStatus("w2", "down");
+  removeNode("w2", true);
+  for (const name of ["data", "wal"])
+    expect(cluster.run({ kind: "forgetVolume", name, nodeId: asId("w2") }).warnings.join()).toContain(`--copy ${id}`);
+  cluster.wait(minuteMs);
+  cluster.plan();
+  expect(isKeptCopy(cluster.state, cluster.state.standby(id))).toBe(true);
+  expect(listTasks()[0].status.error).toContain(`--copy ${id}`);
+  select(id);
+  cluster.end(id);
+  expect(listTasks()).toMatchObject([{ nodeId: "w1" }]);
+});
+
+test("raises an alert for a wiped volume until its kept copy is removed", () => {
+  const { cluster, id } = setUp();
+  const listAlerts = () =>
+    findProblems(cluster.state, cluster.leader.now).filter((each) => each.id.startsWith("emptied/"));
+  cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "emptied", names: ["data"] } });
+  expect(listAlerts()).toMatchObject([{ command: `skein service failover db --copy ${id}` }]);
+  cluster.run({ kind: "removeStandbyCopy", id });
+  expect(listAlerts()).toEqual([]);
 });

@@ -28,12 +28,7 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { listFailoverHolds } from "./failover-capacity.ts";
-import {
-  describeSupersededCopy,
-  excludeCopies,
-  explainSupersededCopy,
-  findSupersededCopies,
-} from "./superseded-copies.ts";
+import { excludeCopies, explainSupersededCopy, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /**
@@ -238,7 +233,8 @@ class GroupPlacer {
       if (host === undefined && explanation === undefined) {
         this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
         const { text, filters } = this.failure.explanation;
-        explanation = { text: [text, ...supersededCopies.slice(0, 1).map(describeSupersededCopy)].join("; "), filters };
+        const causes = supersededCopies.slice(0, 1).map((copy) => explainSupersededCopy(this.#draft, task, copy));
+        explanation = { text: [text, ...causes].join("; "), filters };
       }
       const next =
         host === undefined

@@ -7,6 +7,7 @@ import type { Group } from "../../../scheduler/place.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { formatRemoveCopyHint, formatSplitVolumesHint } from "../../volume/hints.ts";
+import { findNewerStandbyHint } from "../../volume/recovery.ts";
 
 /*
  * A move or restore leaves a superseded volume copy behind. Such a copy has outdated or incomplete data, but Docker
@@ -41,7 +42,8 @@ export function describeSupersededCopy(copy: Volume): string {
 /** Explains why a task cannot start on the node of this copy, which may still have the task's other volumes. */
 export function explainSupersededCopy(view: IndexedView, task: Task, copy: Volume): string {
   const names = getVolumeNames(task, getTemplateNode(copy.nodeId, view.node(copy.nodeId)));
-  const hint = task.homeId === undefined ? undefined : formatSplitVolumesHint(view, names, copy.nodeId);
+  const splitHint = task.homeId === undefined ? undefined : formatSplitVolumesHint(view, names, copy.nodeId);
+  const hint = splitHint ?? findNewerStandbyHint(view, task, copy);
   return hint === undefined
     ? describeSupersededCopy(copy)
     : `volume ${copy.name} on ${copy.hostname} is an old copy; ${hint}`;

@@ -74,8 +74,10 @@ export class SlotVolumeLocator {
     }
     if (location.preferred.length === 0) return location;
     // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
-    // which would otherwise draw every later attempt to the same node.
-    const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
+    // which would otherwise draw every later attempt to the same node. A task with other volumes was no such attempt.
+    const sources = getNodeVolumeSources(spec);
+    const attempts = tasks.filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)));
+    const triedNodes = new Set(attempts.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((id) => !triedNodes.has(id)) };
   }
 

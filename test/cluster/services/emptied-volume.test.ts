@@ -12,7 +12,9 @@ import { VolumeCluster } from "../harness/volume-cluster.ts";
 describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty", () => {
   const world = new VolumeCluster();
   const getLeader = () => assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
-  const listRows = () => [...getLeader().view().standbys()];
+  let service = "db";
+  const listRows = () =>
+    [...getLeader().view().standbys()].filter(({ volumes }) => volumes.includes(`${service}_data`));
   const listKept = () => listRows().filter(({ emptiedVolumes, capturedAt }) => emptiedVolumes && capturedAt);
   const untilAttempted = () =>
     until("a refresh", async () => listRows().find(({ attemptedAt, retiredAt }) => attemptedAt && !retiredAt));
@@ -65,6 +67,22 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     expect(await refresh()).toEqual(["db_data", "uploads"]);
     expect(listKept()).toMatchObject([{ emptiedVolumes: ["spool"] }]);
     await run(`volume rm skein-standby-${listKept()[0].id} --node w2`);
+  });
+
+  test("publishes no copy that has only sockets", async () => {
+    await world.createService(
+      "sql",
+      {},
+      { container: { Mounts: [{ Type: "volume", Source: "sock", Target: "/run" }] } },
+    );
+    writeFileSync(file("sock"), "socket");
+    await run("service update -d --no-resolve-image --label-add skein.standby=1h sql");
+    service = "sql";
+    await untilAttempted();
+    rmSync(world.path("w1", "sql_data", "base"), { recursive: true });
+    expect(await refresh()).toContain("volume sql_data is now empty");
+    expect(listKept()).toHaveLength(1);
+    service = "db";
   });
 
   test("moves with the sidecar, and brings the wiped files back with the printed command", async () => {

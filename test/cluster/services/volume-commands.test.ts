@@ -134,4 +134,5 @@ test("previews the removal of a node with data, and prompts only at a terminal",
     .mockReturnValue(Object.assign(Readable.from(["n\n"]), { isTTY: true }));
   expect(await cli("node rm --force w2").finally(() => stdin.mockRestore())).toMatchObject(failure("Canceled"));
   expect(await cli("node rm --force w2")).toMatchObject({ exitCode: 0 });
+  expect((await cli("service explain db")).stdout).toContain("The data on w2 is unavailable: if the data");
 });

@@ -12,7 +12,7 @@ import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../.
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
+import { isRuntimeDirectory, listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
 import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
@@ -132,6 +132,11 @@ export class Refresh {
     const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
     const names = protectedNames.filter((name) => !filledVolumes.includes(name));
+    const durable = mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
+    const wiped = durable.find((name) => Object.hasOwn(this.#standby.emptyAt ?? {}, name));
+    // A copy with nothing but sockets must not become the default for a failover.
+    if (wiped !== undefined && !durable.some((name) => filledVolumes.includes(name)))
+      throw new Error(`volume ${wiped} is now empty on the source, so the previous copy is kept`);
     // The target rejects a source without any files.
     if (names.length === 0 || filledVolumes.length === 0) return protectedNames;
     await this.#port.submit({ kind: "noteStandby", standbyId, event: { kind: "emptied", names } }, signal);
