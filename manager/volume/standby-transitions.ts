@@ -22,6 +22,7 @@ export interface RefreshResult {
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
+  readonly directoryTimes?: readonly number[];
   readonly error?: string;
   readonly taskError?: string;
 }

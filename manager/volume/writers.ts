@@ -103,7 +103,7 @@ function getPostgresDirectory({ TaskTemplate }: ServiceSpec): string | undefined
 }
 
 /** Recognizes the data directories of the official and the Bitnami images. */
-function isDatabaseDirectory(spec: ServiceSpec, { Target = "" }: Mount): boolean {
+export function isDatabaseDirectory(spec: ServiceSpec, { Target = "" }: Pick<Mount, "Target">): boolean {
   const path = Target.replace(/\/*$/, "/");
   if (`${getPostgresDirectory(spec)}/`.startsWith(`PGDATA=${path}`)) return true;
   if (/^\/(var\/lib|bitnami)\/(postgresql|mysql|mariadb|mongodb|redis|valkey)\//.test(path)) return true;

@@ -14,7 +14,7 @@ const captureId = boundedString(64);
 
 export function parseStageReport(json: unknown): StageReport {
   const volume = objectSchema<StageReport["volumes"][number]>(
-    { labels, diskBytes: count, isEmpty: flag },
+    { labels, diskBytes: count, isEmpty: flag, firstCreatedAt: count, lastCreatedAt: count },
     { defaults: { labels: {}, diskBytes: 0, isEmpty: false } },
   );
   const fields = { volumes: list(volume), remappedRoot: text, unchangedSince: captureId };

@@ -58,7 +58,14 @@ export type StandbyOperation = StandbyStep & { readonly id: string; readonly nam
 
 export interface StageReport {
   /** One entry for each volume, in the same order as `names`. */
-  readonly volumes: readonly { readonly labels: Labels; readonly diskBytes: number; readonly isEmpty: boolean }[];
+  readonly volumes: readonly {
+    readonly labels: Labels;
+    readonly diskBytes: number;
+    readonly isEmpty: boolean;
+    /** The earliest and the latest creation time of the top-level directories, on the node's clock. Absent if unknown. */
+    readonly firstCreatedAt?: number;
+    readonly lastCreatedAt?: number;
+  }[];
   /** See `SourceReport`. */
   readonly remappedRoot: string;
   /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */

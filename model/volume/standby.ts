@@ -28,6 +28,8 @@ export interface Standby {
   readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
+  /** For each volume, `lastCreatedAt` of the `StageReport` that belongs to the copy, or 0. */
+  readonly directoryTimes?: readonly number[];
   /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
   readonly emptiedVolumes?: readonly string[];
   /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */

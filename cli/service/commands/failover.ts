@@ -51,7 +51,11 @@ export const failover = command({
     const selected = all.filter(({ Slot }) => values.slot === undefined || `${Slot}` === values.slot);
     const subject = values.slot === undefined ? `service ${name}` : `replica ${values.slot} of service ${name}`;
     if (selected.length === 0)
-      throw new CliError(escapeLine(`${subject} has no standby copy (see the label skein.standby); to use a kept copy from "skein volume ls", add --copy`));
+      throw new CliError(
+        escapeLine(
+          `${subject} has no standby copy (see the label skein.standby); to use a kept copy from "skein volume ls", add --copy`,
+        ),
+      );
     if (selected.length > 1)
       throw new CliError(`service ${name} has several replicas: specify the replica with --slot`);
     return await failOver(context, selected, { ...values, ...(copyId !== undefined && { copyId }) });

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
@@ -82,6 +82,20 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     rmSync(world.path("w1", "sql_data", "base"), { recursive: true });
     expect(await refresh()).toContain("volume sql_data is now empty");
     expect(listKept()).toHaveLength(1);
+    service = "db";
+  });
+
+  test("keeps the copy when a wiped database initializes itself between two refreshes", async () => {
+    service = "pg";
+    await world.createService("pg", { "skein.standby": "1h" }, { container: { Env: ["PGDATA=/data"] } });
+    await until("the first copy", async () => Array.isArray(await refresh()));
+    mkdirSync(world.path("w1", "pg_data", "new"));
+    await refresh();
+    expect(listKept()).toEqual([]);
+    for (const name of ["base", "new"]) rmSync(world.path("w1", "pg_data", name), { recursive: true });
+    mkdirSync(world.path("w1", "pg_data", "base"));
+    await refresh();
+    expect(listKept()).toMatchObject([{ emptiedVolumes: ["pg_data"] }]);
     service = "db";
   });
 

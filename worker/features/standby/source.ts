@@ -1,4 +1,7 @@
+import { lstat, readdir } from "node:fs/promises";
+import { join } from "node:path";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
+import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import {
   type CaptureReport,
@@ -61,11 +64,17 @@ export class StandbySource {
         directory,
         labels,
         scan,
+        times: await readDirectoryTimes(directory),
         isEmpty: (await inspectContent(volume)) !== "data",
       });
     }
     const report = {
-      volumes: volumes.map(({ labels, scan, isEmpty }) => ({ labels, diskBytes: scan.listing.diskBytes, isEmpty })),
+      volumes: volumes.map(({ labels, scan, isEmpty, times }) => ({
+        ...times,
+        labels,
+        diskBytes: scan.listing.diskBytes,
+        isEmpty,
+      })),
       remappedRoot: await describeRemappedRoot(engine),
     };
     const fingerprints = volumes.map(({ scan }) => scan.listing.fingerprint).join();
@@ -210,4 +219,16 @@ export class StandbySource {
     }
     return { running: [...running], all: [...all].sort().join() };
   }
+}
+
+/** A database that has initialized itself again has only new directories. Files are often replaced, so they do not count. */
+async function readDirectoryTimes(directory: string): Promise<{ firstCreatedAt?: number; lastCreatedAt?: number }> {
+  const times: number[] = [];
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    if (!entry.isDirectory() || entry.name === "lost+found") continue;
+    const stats = await ignoreMissingFile(lstat(join(directory, entry.name)));
+    if (stats !== undefined) times.push(Math.max(0, Math.floor(stats.birthtimeMs)));
+  }
+  times.sort((left, right) => left - right);
+  return { firstCreatedAt: times[0] ?? 0, lastCreatedAt: times.at(-1) ?? 0 };
 }

@@ -14,7 +14,7 @@ import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
 import { isRuntimeDirectory, listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
-import type { StandbyStep } from "../../../../model/volume/standby-protocol.ts";
+import type { StageReport, StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
@@ -25,6 +25,7 @@ import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
+import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { findVersionProblem, getNodeName } from "../replica.ts";
 import { getPauseDebtMs } from "../status.ts";
 import { runStep, whileAllowed } from "./port.ts";
@@ -108,7 +109,7 @@ export class Refresh {
       this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
       return;
     }
-    const protectedNames = await this.#protectFiles(filledVolumes, signal);
+    const protectedNames = await this.#protectFiles(source, filledVolumes, signal);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
     const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source, ...this.#findSeed() }));
     // Another node would not accept empty volumes either.
@@ -123,15 +124,29 @@ export class Refresh {
     await run(from, { kind: "send", to, captureId, baseId });
     this.#requireSource();
     await run(to, { kind: "publish", captureId, capturedAt, protectedNames });
-    this.#result = { ...this.#result, capturedAt, filledVolumes };
+    const directoryTimes = this.#standby.volumes.map((_, index) => source.volumes[index]?.lastCreatedAt ?? 0);
+    this.#result = { ...this.#result, capturedAt, filledVolumes, directoryTimes };
   }
 
   /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
-  async #protectFiles(filledVolumes: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+  async #protectFiles(
+    source: StageReport,
+    filledVolumes: readonly string[],
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
     const { id: standbyId, slot, from } = this.#standby;
     const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    const names = protectedNames.filter((name) => !filledVolumes.includes(name));
+    // A database can fill a wiped volume again between two refreshes.
+    const reinitialized = mounts.filter(({ name, path }) => {
+      const index = this.#standby.volumes.indexOf(name);
+      const before = this.#standby.directoryTimes?.[index] ?? 0;
+      const isNew = before > 0 && (source.volumes[index]?.firstCreatedAt ?? 0) > before;
+      return isNew && isDatabaseDirectory(getServingService(this.#service).spec, { Target: path });
+    });
+    const names = protectedNames.filter(
+      (name) => !filledVolumes.includes(name) || reinitialized.some((mount) => mount.name === name),
+    );
     const durable = mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
     const wiped = durable.find((name) => Object.hasOwn(this.#standby.emptyAt ?? {}, name));
     // A copy with nothing but sockets must not become the default for a failover.
