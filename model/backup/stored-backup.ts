@@ -199,3 +199,20 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
     })
     .map(({ id }) => id);
 }
+
+/**
+ * Returns the service's newest backup. A backup under an earlier name counts too, unless its volumes differ from those
+ * of the service's own backup, as they do for a removed service that only shared one of the volumes.
+ */
+export function findDefaultBackup(
+  backups: readonly StoredBackup[],
+  service: string,
+  slot: number,
+  now: number,
+): StoredBackup | undefined {
+  const ownBackups = backups.filter((backup) => backup.service === service);
+  const own = findNewestBackup(ownBackups, slot, now);
+  const getVolumes = ({ parts }: StoredBackup): string => `${parts.map(({ volume }) => volume).sort()}`;
+  const candidates = backups.filter((backup) => own === undefined || getVolumes(backup) === getVolumes(own));
+  return findNewestBackup(candidates, slot, now);
+}

@@ -1,7 +1,12 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
-import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
+import {
+  findDefaultBackup,
+  isInFuture,
+  type StoredBackup,
+  toTagValue,
+} from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
@@ -159,11 +164,8 @@ function selectBackup(
   const { service, slot } = replica;
   const { Name } = service.spec;
   const { Backup: key, From: from = Name } = request;
-  const ownBackups = backups.filter((backup) => backup.service === from);
   const backup =
-    key === undefined
-      ? (findNewestBackup(ownBackups, slot, now) ?? findNewestBackup(backups, slot, now))
-      : backups.find(({ id }) => id.startsWith(key));
+    key === undefined ? findDefaultBackup(backups, from, slot, now) : backups.find(({ id }) => id.startsWith(key));
   if (backup !== undefined && key === undefined) return backup;
   const missingBackup = backup === undefined && from === Name && describeMissingBackup(view, listing, replica);
   if (missingBackup) throw precondition(missingBackup);
