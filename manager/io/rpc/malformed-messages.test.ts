@@ -130,10 +130,10 @@ async function runAdminCommand(name: string): Promise<void> {
 
 /**
  * Returns all stored objects, except the objects that belong to the calling nodes. Ignores the status of nodes that
- * never started.
+ * never started, including the times at which they were marked down.
  */
 function getRows(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));
-  const still = nodes.map(({ meta, status, ...row }) => row);
+  const still = nodes.map(({ meta, status, recentDowns, ...row }) => row);
   return [state.cluster(), ...still, ...state.services(), ...state.networks()].map((row) => JSON.stringify(row));
 }
