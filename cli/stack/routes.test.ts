@@ -241,6 +241,14 @@ test("prunes a renamed authentication service only when no route names it", asyn
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining("Removing service shop_sso")]);
 });
 
+test("warns if the old name of a renamed service still has the route, unless the manager is older", async () => {
+  await deploy(createFile("one"));
+  const renamed = createFile("one").replace("web:", "site:");
+  const { stderr } = await deploy(renamed);
+  expect(stderr.includes("requests for admin.test/ui instead of shop_site")).toBe(!Cluster.hasOlderManager);
+  expect((await deploy(renamed, "--prune")).stderr).not.toContain("instead of");
+});
+
 function deployAndWait(file: string) {
   const quick = file.replaceAll("x-skein:", "deploy: { update_config: { monitor: 1ms } }, x-skein:");
   writeFileSync(join(directory, "compose.yml"), quick);

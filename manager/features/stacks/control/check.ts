@@ -24,6 +24,7 @@ import { mapNetworks } from "../recorded-spec.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
+import { describeLeftoverRoutes } from "./leftover-routes.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
 import { listRevertedSecrets } from "./reverted-secrets.ts";
 import { applyStep } from "./steps.ts";
@@ -92,6 +93,7 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   for (const { getSpecWarnings } of actor.context.features)
     warnings.push(...specs.flatMap((spec) => getSpecWarnings?.(spec) ?? []));
   rejectRenamedWriters(draft, specs, others);
+  if (rollbackTo === undefined) warnings.push(...describeLeftoverRoutes(specs, others));
   requireAuthServices(outcome, specs);
 
   const services = requested.map((service) => describeService(draft, outcome, service, proposal));
