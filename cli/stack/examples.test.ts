@@ -102,6 +102,9 @@ describe.each(examples)(
     });
 
     test("passes the managers' validation", async () => {
+      // A deploy would otherwise warn about the volumes of the previous example.
+      await stub.stop();
+      stub = await startStub();
       // The cast matches the output format of `stack config`.
       await makeExternal(parse((await run("config")).stdout) as Compose);
       stub.requests.length = 0;
