@@ -81,9 +81,9 @@ async function bundle(
     // Use CommonJS. Importing node:http as an ES module also loads Node's fetch implementation, which takes 35 ms.
     format: "cjs",
     // Put the code that most subcommands use into a single file, because each extra file slows down a short command by
-    // 1%.
+    // 1%. Address parsing stays out, because it would add a package to every command.
     codeSplitting: {
-      groups: [{ name: "common", test: /\/(base|cli|client)\/(?!compose\/|stack\/)/, minShareCount: 8 }],
+      groups: [{ name: "common", test: /\/(base|cli|client)\/(?!compose\/|stack\/|ip\/)/, minShareCount: 8 }],
     },
     // Generate source maps, so that NODE_OPTIONS=--enable-source-maps gives readable stack traces.
     sourcemap: true,
