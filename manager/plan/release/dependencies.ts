@@ -33,12 +33,17 @@ export function findUnreadyDependency(service: Service, names: readonly string[]
  * Returns a service whose release command must also succeed before this service's replicas are updated. The wait
  * outlasts a failed stack revision, so that the fix does not repeat the command that has succeeded.
  */
-export function findLaterRelease({ spec, updateStatus }: HeldService, view: View): string | undefined {
+export function findLaterRelease(service: HeldService, view: View): string | undefined {
+  const { spec, updateStatus } = service;
   const stack = spec.Labels[stackLabel] ?? "";
   const revision = view.stack(stack)?.revisions.at(-1);
   if (revision === undefined || updateStatus.startedAt > (revision.finishedAt ?? never)) return undefined;
   const entries = view.stackPlan(getPlanId(stack, revision.number))?.services ?? [];
-  const names = entries.find(({ name }) => name === spec.Name)?.laterReleases ?? [];
+  const own = entries.find(({ name }) => name === spec.Name);
+  const planned = own && view.stackSpec(own.specId);
+  // A manual update replaces the revision's version, so the revision may never run its later commands.
+  if (planned === undefined || !hasSameContainer(getRequestedService(service).spec, planned.spec)) return undefined;
+  const names = own?.laterReleases ?? [];
   return entries.find((entry) => names.includes(entry.name) && !isReleased(entry, view))?.name;
 }
 

@@ -30,3 +30,7 @@ test.each(starts)("upholds the invariants of stack revisions, starting from seed
   }
   if (start === 0) expect([...reached]).toEqual(expect.arrayContaining(situations));
 });
+
+test("finishes a manual update that interrupts a deploy with two release commands", async () => {
+  expect(await findStackViolation(generateStackOperations(new Random(78)), {})).toBeUndefined();
+});
