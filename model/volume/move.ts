@@ -1,8 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
-import { listActiveSpecs } from "../release/hold.ts";
-import type { Service } from "../service/service.ts";
-import type { Task } from "../task/task.ts";
 
 /** A move of one replica's volumes to another node. Each service stores its current or most recent move. */
 export interface VolumeMove {
@@ -61,17 +58,6 @@ export type ActiveMove = VolumeMove & { readonly to: NodeId; readonly state: "co
 
 export function isMoveActive(move: VolumeMove | undefined): move is ActiveMove {
   return move?.state === "copying" || move?.state === "switching";
-}
-
-/** Returns the spec and labels of each task that may start on this node after an ongoing volume move completes. */
-export function listIncomingTasks(
-  services: Iterable<Service>,
-  nodeId: NodeId,
-): readonly Pick<Task, "spec" | "serviceLabels">[] {
-  return [...services]
-    .filter(({ move }) => isMoveActive(move) && move.to === nodeId)
-    .flatMap(listActiveSpecs)
-    .map(({ TaskTemplate, Labels }) => ({ spec: TaskTemplate, serviceLabels: Labels }));
 }
 
 /**

@@ -6,9 +6,9 @@ import type { BlobItem, ImageItem } from "../../../model/image/items.ts";
 import { findTaskImage, getSpecDigest } from "../../../model/image/lookup.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { listIncomingTasks } from "../../../model/volume/move.ts";
 import type { FeatureAssignments, RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";
+import { listIncomingTasks } from "./incoming-tasks.ts";
 
 export const assignments: FeatureAssignments = {
   buildItems: buildImageItems,
@@ -22,8 +22,7 @@ function buildImageItems(
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
   if (!hasCapability(node, "imageStore")) return [];
-  // The destination node of a volume move pulls the image in advance, before any task is assigned to that node.
-  const incomingTasks = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
+  const incomingTasks = listIncomingTasks(view, node.id, view.find("service", "trait", "moving"));
   const usedImages = [...activeTasks, ...incomingTasks].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...usedImages]);
   return [
@@ -54,6 +53,7 @@ function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): Rea
     if (nodeId !== undefined && digests.has(getSpecDigest(spec))) nodes.add(nodeId);
   }
   for (const { move } of view.find("service", "trait", "moving")) if (move?.to !== undefined) nodes.add(move.to);
+  for (const { to } of view.standbys()) if (to !== undefined) nodes.add(to);
   return nodes;
 }
 
@@ -64,5 +64,16 @@ function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): re
     if (change.table === "image") images.push(...[change.row, change.before].filter((row) => row !== undefined));
     if (change.table === "layerUpload") nodes.push(...[change.row, change.before].flatMap((row) => row?.nodeId ?? []));
   }
+  nodes.push(...findStandbyNodes(view, changes));
   return images.length === 0 ? nodes : [...nodes, ...findImageNodes(view, images)];
+}
+
+/** Returns the nodes that have gained or lost a standby copy, or that have a copy for a changed service. */
+function findStandbyNodes(view: IndexedView, changes: readonly RowChange[]): readonly NodeId[] {
+  const placed = changes.flatMap((change) =>
+    change.table === "standby" && change.row?.to !== change.before?.to ? [change.row, change.before] : [],
+  );
+  const serviceIds = new Set(changes.filter(({ table }) => table === "service").map(({ id }) => id));
+  const updated = serviceIds.size === 0 ? [] : [...view.standbys()].filter((row) => serviceIds.has(row.serviceId));
+  return [...placed, ...updated].flatMap((row) => row?.to ?? []);
 }

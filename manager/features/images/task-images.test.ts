@@ -8,6 +8,7 @@ import { managerFeatures } from "../../control/test/features.ts";
 import { explainService } from "../../plan/explain.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
 import { createDraft } from "../../store/draft.ts";
+import { apply } from "../../store/state.ts";
 import { authorizeBlobDownload } from "./blob-channel.ts";
 import { blobOf, digestOf, ImageScenario } from "./test/image-scenario.ts";
 
@@ -121,4 +122,26 @@ test("makes the service's image available to the container that verifies a backu
   const body = { image: digestOf("a"), digest: digestOf("layer") };
   const mayFetch = (from: string): boolean => authorizeBlobDownload(draft, { from: asId(from), to: asId("m1"), body });
   expect([mayFetch("w4"), mayFetch("w3")]).toEqual([true, false]);
+});
+
+test("makes the service's current image available to the node of its standby copy", () => {
+  const { state, now, onApplied } = scenario.world;
+  const store = (row) =>
+    onApplied(apply(state, { index: state.index + 1, nowMs: now, changes: [{ table: "standby", id: "copy", row }] }));
+  const listImages = () => getItems("w4", "image").map(({ digest }) => digest);
+  const mayFetch = (from) => mayDownload(from, "m1", { image: digestOf("a"), digest: digestOf("layer") });
+  scenario.push("b", "app:2", { stack: "shop" });
+  scenario.deploy("shop_db", "b", { stack: "shop", options: "replicas=0" });
+  expect(listImages()).toEqual([]);
+
+  const serviceId = state.serviceByName("shop_db").id;
+  store({ id: "copy", meta: newMeta(0), serviceId, slot: 1, volumes: ["data"], from: "w1", to: "w4", wantedSince: 0 });
+  expect(listImages()).toEqual([digestOf("b")]);
+  scenario.deploy("shop_db", "a", { stack: "shop", options: "replicas=0" });
+  expect(listImages()).toEqual([digestOf("a")]);
+  expect([mayFetch("w4"), mayFetch("w3")]).toEqual([true, false]);
+
+  store(undefined);
+  expect(listImages()).toEqual([]);
+  expect(mayFetch("w4")).toBe(false);
 });
