@@ -36,11 +36,18 @@ export function formatPart(part: Part, durations: Durations, showsFiles: boolean
     ...(fileNeeds.length > 0 ? [`some files require ${fileNeeds.join(", ")}`] : []),
     ...(showsFiles ? part.files : []),
   ];
-  const start = `${part.name.padEnd(20)} ${formatDuration(durations[part.name]).padStart(10)}  `;
+  const start = `${part.name.padEnd(20)} ${describeDuration(part, durations).padStart(10)}  `;
   return start + details.join(`\n${" ".repeat(start.length)}`);
 }
 
-function formatDuration(seconds: number | undefined): string {
-  if (seconds === undefined) return "unmeasured";
+/** "~" marks the duration of the same tests on the default engine. */
+function describeDuration({ name }: Part, durations: Durations): string {
+  const measured = durations[name];
+  if (measured !== undefined) return formatDuration(measured);
+  const onDefaultEngine = durations[name.replace("newest:", "e2e:")];
+  return onDefaultEngine === undefined ? "unmeasured" : `~${formatDuration(onDefaultEngine)}`;
+}
+
+function formatDuration(seconds: number): string {
   return seconds < 100 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

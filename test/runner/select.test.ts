@@ -55,3 +55,9 @@ test("lists the duration, purpose and requirements of a long file", () => {
   const text = formatPart(select("power-cut.long")[0], { "power-cut": 600 }, false);
   expect(text).toMatch(/^power-cut +10 min +Cuts the power .*\n +requires .*qemu/);
 });
+
+test("marks the duration of the default engine as an estimate for the newest engine", () => {
+  const format = (durations) => formatPart(select("newest:worker")[0], durations, false);
+  expect(format({ "e2e:worker": 120 })).toContain(" ~2 min ");
+  expect(format({ "e2e:worker": 120, "newest:worker": 180 })).toContain(" 3 min ");
+});

@@ -3,6 +3,8 @@ import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
 import { failureScenarios, greetingServer, restore } from "../test/failure-scenarios.ts";
 import { NamespaceCluster } from "../test/namespace-cluster.ts";
 
+/* Tests how the kernel retries and resets connections to failed backends. */
+
 describe.each([
   { nftables: "the host's nftables", env: async () => ({}) },
   { nftables: "nftables 0.9.8", env: () => prepareOlderNftables() },
