@@ -1,4 +1,5 @@
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
+import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { getTimeoutMs, printTaskWarnings, reportConverged, reportKeptImages } from "../service/wait.ts";
 import { describePending, printFailureCause, printServiceRevisions } from "./failure-report.ts";
@@ -70,6 +71,10 @@ async function watchUntilInterrupted(
   try {
     return await watcher.watch(limitMs);
   } catch (error) {
+    if (error instanceof ApiError && error.status === 401)
+      terminal.warn(
+        `If your access was only renewed, the revision continues. To check its result, run: skein stack history ${stack}\n`,
+      );
     if (!signal.aborted) throw error;
     terminal.warn(`\nInterrupted. ${describeContinuation(stack, watcher.revision)}`);
     if (undoCommand !== undefined) terminal.warn(`To undo it, run: ${undoCommand}\n`);

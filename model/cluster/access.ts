@@ -35,8 +35,19 @@ export interface Grant extends Permissions {
   /** Identifies the caller by certificate public key or by token. Only the hex-encoded SHA-256 digest is stored. */
   readonly credential: { readonly kind: "key" | "token"; readonly digest: string };
   readonly expiresAt?: Instant;
+  /** The latest grants that this grant has replaced without a loss of permissions. Their unfinished deploys continue. */
+  readonly renewedIds?: readonly GrantId[];
 }
 
 export function hasRequiredRole(role: AccessRole, required: AccessRole): boolean {
   return accessRoles.indexOf(role) >= accessRoles.indexOf(required);
+}
+
+export function includesPermissions(own: Permissions, other: Permissions): boolean {
+  const { role, stacks, privileged } = own;
+  return (
+    hasRequiredRole(role, other.role) &&
+    (role === "admin" || privileged === true || other.privileged !== true) &&
+    (stacks === undefined || other.stacks?.every((stack) => stacks.includes(stack)) === true)
+  );
 }

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { ServiceId } from "../../base/id.ts";
+import type { GrantId, ServiceId } from "../../base/id.ts";
 import type { Caller } from "../cluster/access.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
@@ -64,6 +64,8 @@ export interface StackPlan {
   readonly timeoutMs?: number;
   /** Each step is authorized with these permissions. Absent for an admin. */
   readonly caller?: Caller;
+  /** The grant of a remote author, including an admin. The revision is cancelled if that access is revoked or reduced. */
+  readonly grantId?: GrantId;
   readonly askedFrom?: string;
   /** The response to a retry of the request. */
   readonly response: StackDeployResponse;

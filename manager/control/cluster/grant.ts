@@ -1,7 +1,7 @@
 import { invalid } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Grant } from "../../../model/cluster/access.ts";
+import { type Grant, includesPermissions } from "../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -10,6 +10,7 @@ import type { Context } from "../context.ts";
 
 /** How long an expired grant is still listed. */
 const expiredRetentionMs = 30 * 24 * 3_600_000;
+const renewedIdsMax = 20;
 
 /**
  * Creates a grant. If a grant with the same name exists, it is replaced and its credential is revoked. Also removes
@@ -33,7 +34,9 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   }
   if (existing !== undefined) draft.drop("grant", existing.id);
   const id = context.mint<"grant">();
-  draft.put("grant", { ...grant, id, meta: newMeta(context.now) });
+  const isRenewal = existing !== undefined && includesPermissions(grant, existing);
+  const renewal = isRenewal && { renewedIds: [...(existing.renewedIds ?? []), existing.id].slice(-renewedIdsMax) };
+  draft.put("grant", { ...grant, ...renewal, id, meta: newMeta(context.now) });
   return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
 }
 

@@ -1,6 +1,9 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
 import { precondition } from "../../../base/error.ts";
+import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import type { Permissions } from "../../../model/cluster/access.ts";
 import { findNotices } from "../../api/overview/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";
@@ -383,6 +386,32 @@ describe("concurrency", () => {
   test("takes no step for a user whose grant no longer exists", async () => {
     await new StackClient(cluster.world, { ...deployer, grantId: cluster.world.mint() }).deploy(chain(1));
     expect([...cluster.world.state.services()]).toEqual([]);
+  });
+
+  const admin: Permissions = { role: "admin" };
+  test.each<[string, string, Permissions, readonly (Permissions | "revoke")[]]>([
+    ["succeeded", "renewed twice", deployer, [deployer, deployer]],
+    ["succeeded", "extended", { ...deployer, privileged: true }, [admin]],
+    ["cancelled", "revoked and granted again", deployer, ["revoke", deployer]],
+    ["cancelled", "limited to viewing", deployer, [{ ...deployer, role: "view" }]],
+    ["cancelled", "moved to another stack", deployer, [{ ...deployer, stacks: ["blog"] }]],
+    ["cancelled", "no longer privileged", { ...deployer, privileged: true }, [deployer]],
+    ["cancelled", "that of a demoted admin", admin, [deployer]],
+  ])("ends as %s when the author's grant is %s", async (state, _, first, changes) => {
+    const { world } = cluster;
+    const grant = (permissions: Permissions): GrantId => {
+      const credential = { kind: "token", digest: world.mint() } as const;
+      world.mustRun({ kind: "putGrant", grant: { ...permissions, name: "ci", credential } });
+      return assertPresent([...world.state.grants()][0], "the grant").id;
+    };
+    const grantId = grant(first);
+    await new StackClient(world, { ...first, name: "ci", grantId }).deploy(chain(1));
+    for (const change of changes) {
+      if (change === "revoke") world.mustRun({ kind: "removeGrant", id: grantId });
+      else grant(change);
+    }
+    await cluster.finish();
+    expect([cluster.states, cluster.runningImages.includes("web:1")]).toEqual([[state], state === "succeeded"]);
   });
 
   test("cancels an unfinished revision when the cluster state is restored", async () => {

@@ -114,6 +114,7 @@ function parseOptions(call: Call, { Message, DryRun = false, TimeoutMs }: StackR
     isDryRun: DryRun,
     ...(Message !== undefined && { message: Message }),
     ...(TimeoutMs !== undefined && { timeoutMs: TimeoutMs }),
+    ...(call.caller.grantId && { grantId: call.caller.grantId }),
     ...(key && { requestKey: key.digest }),
   };
 }

@@ -57,7 +57,7 @@ export function admit(draft: Draft, proposal: Proposal, actor: Actor): Admission
     return {
       response: { ...applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor), Unchanged: isUnchanged },
     };
-  if (unfinished !== undefined && isSameDeploy(getDeploy(draft, stack, unfinished), candidate, actor)) {
+  if (unfinished !== undefined && isSameDeploy(getDeploy(draft, stack, unfinished), candidate)) {
     if (isDryRun === true) return { response };
     const requestKeys = [...(unfinished.requestKeys ?? []), ...(requestKey === undefined ? [] : [requestKey])];
     putRevision(draft, stack, { ...unfinished, requestKeys: requestKeys.slice(-requestKeysMax) });
@@ -121,7 +121,7 @@ function applyAtOnce(draft: Draft, { proposal, checked, response }: Candidate, a
 }
 
 /** Whether the unfinished revision is going to do exactly what the request asks for, as when a CI job is run again. */
-function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate, { author }: Actor): boolean {
+function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate): boolean {
   const { plan, revision } = deploy;
   const written = listWrittenNames(deploy);
   return (
@@ -136,7 +136,7 @@ function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate
     isSame(plan.registryAuths, contents.registryAuths) &&
     (plan.pruneExcept === undefined) === (proposal.pruneExcept === undefined) &&
     plan.timeoutMs === proposal.timeoutMs &&
-    plan.caller?.grantId === author.caller?.grantId &&
+    plan.grantId === proposal.grantId &&
     revision.rollbackTo === proposal.rollbackTo &&
     (revision.isAtomic === true) === (proposal.isAtomic === true)
   );
@@ -170,7 +170,17 @@ function ensureStack(draft: Draft, id: string, { context }: Actor): void {
 }
 
 function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackDeployResponse {
-  const { id: stack, message, isAtomic, rollbackTo, requestKey, dnsNames, pruneExcept, timeoutMs } = candidate.proposal;
+  const {
+    id: stack,
+    message,
+    isAtomic,
+    rollbackTo,
+    requestKey,
+    dnsNames,
+    pruneExcept,
+    timeoutMs,
+    grantId,
+  } = candidate.proposal;
   const [{ now }, { by, ...permissions }] = [actor.context, actor.author];
   ensureStack(draft, stack, actor);
   for (const row of candidate.newSpecs) draft.put("stackSpec", row);
@@ -186,6 +196,7 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
     meta: newMeta(now),
     ...candidate.contents,
     ...permissions,
+    ...(grantId && { grantId }),
     ...(dnsNames && { dnsNames }),
     ...(pruneExcept && { pruneExcept }),
     ...(timeoutMs !== undefined && { timeoutMs }),

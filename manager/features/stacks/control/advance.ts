@@ -61,14 +61,10 @@ function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
     putRevision(draft, stack, next);
     return { ...deploy, revision: next };
   };
-  const { caller, dnsNames, registryAuths } = plan;
-  if (end !== 0 && caller?.grantId !== undefined && draft.get("grant", caller.grantId) === undefined) {
-    endRevision(
-      draft,
-      deploy,
-      { kind: "end", state: "cancelled", error: `the access of ${caller.name} was revoked or renewed: deploy again` },
-      context,
-    );
+  const { dnsNames, registryAuths } = plan;
+  if (end !== 0 && !hasAccess(draft, deploy)) {
+    const error = `the access of ${revision.by} was revoked or reduced: deploy again`;
+    endRevision(draft, deploy, { kind: "end", state: "cancelled", error }, context);
     return false;
   }
   const entries = end === 0 ? [] : [...plan.services, ...plan.reservations];
@@ -90,6 +86,14 @@ function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
   }
   moveBy(Math.max(1, count));
   return true;
+}
+
+/** Names are not compared, because a new grant under the name of a revoked grant must not continue its deploy. */
+function hasAccess(draft: Draft, { plan: { grantId } }: Deploy): boolean {
+  return (
+    grantId === undefined ||
+    [...draft.grants()].some(({ id, renewedIds = [] }) => [id, ...renewedIds].includes(grantId))
+  );
 }
 
 function getActor({ plan, revision }: Deploy, context: Context): Actor {
@@ -152,7 +156,8 @@ function rollBack(draft: Draft, deploy: Deploy, actor: Actor): readonly string[]
   if (failure?.Cause === "modified" && hasNewerVersion(draft, deploy, failure.Service))
     return [`stack ${stack} was not rolled back, because that would undo the newer update of ${failure.Service}`];
   const nested = createDraft(draft);
-  const request = { id: stack, to, isAutomatic: true, message: `revision ${revision.number} failed` };
+  const [{ grantId }, message] = [deploy.plan, `revision ${revision.number} failed`];
+  const request = { id: stack, to, isAutomatic: true, message, ...(grantId && { grantId }) };
   const result = attempt(() => admit(nested, proposeRollback(nested, request, actor), actor));
   if (result instanceof SkeinError) return [`failed to roll back stack ${stack} to revision ${to}: ${result.message}`];
   if (result.isPartial === true) return [`stack ${stack} was not rolled back: run "skein stack rollback ${stack}"`];

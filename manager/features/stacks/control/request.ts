@@ -8,7 +8,7 @@ import type { PlannedService, StackPlan } from "../../../../model/stack/stack.ts
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 
-export interface RequestOptions {
+export interface RequestOptions extends Pick<StackPlan, "grantId"> {
   /** The stack's name. */
   readonly id: string;
   readonly message?: string;
