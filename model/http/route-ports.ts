@@ -4,20 +4,21 @@ import { inferRoutePorts } from "../compat/services.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { canaryLabels } from "../release/canary.ts";
 import { getRequestedService, isCanaryPhase, isHeld } from "../release/hold.ts";
-import type { ConfiguredService, Service } from "../service/service.ts";
+import type { ConfiguredService, Service, SharedSpec } from "../service/service.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
 import { isReady, selectBackends } from "../task/backends.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
 import { isLive, isTerminal, type Task } from "../task/task.ts";
 import type { HttpRoute } from "./route.ts";
+import { findServingRoute, isLessRestricted } from "./serving-route.ts";
 
 type RoutePort = Pick<HttpRoute, "name" | "port">;
 type TaskVersion = Pick<Task, "spec" | "specVersion" | "serviceLabels">;
 
 /**
  * Returns the port on which the task serves the route. A task that an update has yet to replace keeps the port of its
- * own spec. If that spec did not have the route, the route's current port is the best guess.
+ * own spec. If that spec had neither the route nor a predecessor, the route's current port is the best guess.
  */
 export function getTaskPort(service: Service, route: HttpRoute, task: Task): number {
   return getOwnRoutes(service, task).find(({ name }) => name === route.name)?.port ?? route.port;
@@ -55,13 +56,49 @@ export function findFallbackPort(service: Service, route: HttpRoute, task: Task)
   return isSame({ ...previous, port: route.port }, route) ? previous.port : undefined;
 }
 
-/** Returns the tasks that the proxies use for the route. The preview route is an ordinary route except during a canary update. */
-export function selectRouteTasks(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly Task[] {
-  const isPreview =
+/**
+ * Returns the route as the proxies must serve it. During a held update, which lasts indefinitely after a failure, the
+ * old tasks still need their own protocol and paths. All other settings, such as access restrictions, apply at once.
+ */
+export function withServingBackendSettings(service: Service, route: HttpRoute): HttpRoute {
+  if (!isHeld(service) || service.previousSpec === undefined || isPreview(service, route)) return route;
+  const previous = findPredecessor(service.previousSpec, service.spec, route) ?? route;
+  return {
+    ...route,
+    isHttp2: previous.isHttp2,
+    stripPath: (previous.path === route.path ? previous : route).stripPath,
+  };
+}
+
+/**
+ * Returns the older route with the same name. For a renamed route or a new path, returns the route that served its URL,
+ * unless that route's port would then get other paths, or be exposed with fewer restrictions.
+ */
+function findPredecessor(before: SharedSpec, after: SharedSpec, route: HttpRoute): HttpRoute | undefined {
+  const { routes } = getServiceSettings(before);
+  return (
+    routes.find(({ name }) => name === route.name) ??
+    route.hosts
+      .flatMap((host) => findServingRoute(routes, host, route.path) ?? [])
+      .filter(({ path, stripPath }) => path === route.path || !(stripPath || route.stripPath))
+      .find((other) => !isLessRestricted({ labels: after.Labels, route }, { labels: before.Labels, route: other }))
+  );
+}
+
+/** The preview route is an ordinary route except during a canary update. */
+function isPreview(service: Service, { name }: HttpRoute): boolean {
+  return (
     isHeld(service) &&
     isCanaryPhase(service.updateStatus.hold) &&
-    route.name === service.spec.Labels[canaryLabels.previewRoute];
-  return isPreview ? tasks.filter((task) => isReady(task) && task.canary !== undefined) : selectBackends(tasks);
+    name === service.spec.Labels[canaryLabels.previewRoute]
+  );
+}
+
+/** Returns the tasks that the proxies use for the route. */
+export function selectRouteTasks(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly Task[] {
+  return isPreview(service, route)
+    ? tasks.filter((task) => isReady(task) && task.canary !== undefined)
+    : selectBackends(tasks);
 }
 
 export function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {
@@ -100,11 +137,22 @@ export function withOlderRoutePorts(
   versions.delete(after.specVersion);
   const older = [...versions.values()].map((version) => ({
     specVersion: version.specVersion,
-    routes: getOwnRoutes(before, version).map(({ name, port }) => ({ name, port })),
+    routes: withInheritedPorts(getOwnRoutes(before, version), spec, after.spec),
   }));
   const hasRoutes = getServiceSettings(after.spec).routes.length > 0 || older.some(({ routes }) => routes.length > 0);
   const rest = omit(after, ["olderRoutePorts"]);
   return hasRoutes && older.length > 0 ? { ...rest, olderRoutePorts: older } : rest;
+}
+
+/** Gives each new route the port on which the older tasks have served its URL. */
+function withInheritedPorts(own: readonly RoutePort[], before: SharedSpec, after: SharedSpec): readonly RoutePort[] {
+  const ports = new Map(own.map(({ name, port }) => [name, port]));
+  for (const route of getServiceSettings(after).routes.filter(({ name }) => !ports.has(name))) {
+    const predecessor = findPredecessor(before, after, route);
+    const port = predecessor && ports.get(predecessor.name);
+    if (port !== undefined) ports.set(route.name, port);
+  }
+  return [...ports].map(([name, port]) => ({ name, port }));
 }
 
 function getOwnRoutes(service: Service, task: TaskVersion): readonly RoutePort[] {

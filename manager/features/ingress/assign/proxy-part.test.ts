@@ -112,6 +112,36 @@ test("keeps the previous route port for tasks that an update is about to replace
   expect(listBackendPorts()).toEqual([5000]);
 });
 
+test("keeps the old tasks' port, protocol and paths until the release command has succeeded", () => {
+  scenario.runAll(`create web ${route("a.test", "path=/app")}`, "work");
+  const next = route("b.test", "port=4000", "protocol=grpc", "strip-path=true", "allow=10.0.0.0/8");
+  scenario.runAll(
+    `update web image=web:2 skein.release.command=migrate ${next}`,
+    "work",
+    "report web.release-a=failed:1",
+    "work",
+  );
+  expect(listItems("routes")[0]?.routes).toMatchObject([
+    { hosts: ["b.test"], allow: ["10.0.0.0/8"], isHttp2: false, stripPath: false, backends: [{ port: 3000 }] },
+  ]);
+  scenario.runAll("update web image=web:3", "work", "report web.release-b=complete", "work");
+  expect(listItems("routes")[0]?.routes).toMatchObject([
+    { isHttp2: true, stripPath: true, backends: [{ port: 4000 }] },
+  ]);
+});
+
+test.each([
+  ["the port that served its URL", "sticky=true", 3000],
+  ["its own port if the old port is protected", "allow=10.0.0.0/8", 4000],
+])("sends a new route's requests for old tasks to %s", (_, option, port) => {
+  scenario.runAll(`create web ${route("a.test", option)}`, "work");
+  const api = "skein.http.api.host=a.test skein.http.api.path=/api skein.http.api.port=4000";
+  scenario.runAll(`update web image=web:2 skein.release.command=migrate ${api}`, "work");
+  expect(listBackendPorts()).toEqual([3000, port]);
+  scenario.runAll("report web.release-a=complete", "work");
+  expect(listBackendPorts()).toEqual([3000, 4000]);
+});
+
 test("assigns only the certificates and secrets that routes use", () => {
   const listFiles = () => Object.fromEntries(listItems("proxyFile").map(({ id, content }) => [id, content]));
   issue("unused.test", "UNUSED");

@@ -5,7 +5,13 @@ import { listRouteReferences, type RouteReference } from "../../../../model/http
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
-import { findFallbackPort, getTaskPort, isRouteClosed, selectRouteTasks } from "../../../../model/http/route-ports.ts";
+import {
+  findFallbackPort,
+  getTaskPort,
+  isRouteClosed,
+  selectRouteTasks,
+  withServingBackendSettings,
+} from "../../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { Service } from "../../../../model/service/service.ts";
@@ -62,7 +68,7 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
   const { id, meta, spec } = service;
   const allTasks = [...view.tasksOfService(id)];
   const routes = getRoutes(service).map((route) => ({
-    ...toAssignedRoute(route),
+    ...toAssignedRoute(withServingBackendSettings(service, route)),
     backends: selectRouteTasks(service, route, allTasks)
       .flatMap((task) => {
         // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
