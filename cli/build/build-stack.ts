@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { ApiError } from "../../client/api/api.ts";
-import type { PinnedImage } from "../../client/api/image.ts";
 import { listStoredImages, type StoredImages } from "../../client/compat/routes.ts";
 import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
 import { CliError } from "../../client/error.ts";
+import type { BuiltImage } from "../../client/stack/request.ts";
 import { enforceStrict } from "../../client/stack/warnings.ts";
 import { withTag } from "../../client/text/image.ts";
 import type { Node } from "../../model/api/responses.ts";
@@ -24,7 +24,7 @@ export interface BuildOptions {
 }
 
 /** The built images, keyed by normalized image name. */
-export type BuiltImages = ReadonlyMap<string, PinnedImage>;
+export type BuiltImages = ReadonlyMap<string, BuiltImage>;
 
 /** Builds a stack's images, and then pushes them. A failed build therefore changes nothing in the cluster. */
 export async function buildStack(context: Context, loaded: LoadResult, options: BuildOptions): Promise<BuiltImages> {
@@ -38,7 +38,7 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   throwIfErrors(loaded.diagnostics);
   // Each build that was skipped without --no-build has printed a warning.
   if (!options.skipsBuild) enforceStrict(options, declared.length - selected.length);
-  const images = new Map<string, PinnedImage>();
+  const images = new Map<string, BuiltImage>();
   if (builds.length === 0 || stored instanceof ApiError) return images;
   const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);
   const localImagesByName = new Map<string, readonly LocalImage[]>();
@@ -52,10 +52,10 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
       );
     }
     for (const [name, variants] of localImagesByName) {
-      const request = { docker, name, stack, images: variants, stored };
-      const { reference, platforms } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
+      const request = { docker, name, stack, images: variants, stored, defersTag: true };
+      const { platforms, ...pushed } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
       images.set(name, {
-        reference,
+        ...pushed,
         platforms: platforms.map(({ OS: os, Architecture: architecture }) => ({ os, architecture })),
       });
     }

@@ -23,6 +23,8 @@ interface PushRequest {
   readonly stack: string | undefined;
   /** The local images, one for each platform. Together they form the pushed image. */
   readonly images: readonly LocalImage[];
+  /** Requests that the tag moves only when a deploy is accepted. Older managers move it at once. */
+  readonly defersTag?: boolean;
 }
 
 interface UpdateRequest extends PushRequest {
@@ -34,6 +36,7 @@ interface PushResult {
   /** The image name, including its digest. */
   readonly reference: string;
   readonly platforms: readonly Platform[];
+  readonly isTagDeferred?: boolean | undefined;
 }
 
 /** Like `pushImage`, but skips both the export and the upload if the cluster already has the image under this name. */
@@ -60,13 +63,18 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
     const missingDiffIds = await findMissingLayers(context, diffIds, stack);
     const bytes = await uploadLayers(context, await readLayers(exports, missingDiffIds), stack);
     const body: PushImageRequest = { Name: name, Configs: configs.map(({ content }) => content.toString("base64")) };
-    const pushResponse = await api.post<PushImageResponse>("/skein/v1/images", { query: { stack }, body });
+    const query = { stack, ...(request.defersTag === true && { deferTag: "true" }) };
+    const pushResponse = await api.post<PushImageResponse>("/skein/v1/images", { query, body });
     for (const warning of pushResponse.Warnings) terminal.warn(`warning: ${warning}\n`);
     const transferSummary = `sent ${missingDiffIds.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
     terminal.printLine(
       `Pushed ${name} to ${pushResponse.Nodes.join(", ")}: ${transferSummary} (digest: ${pushResponse.Digest})`,
     );
-    return { reference: pushResponse.Reference, platforms: pushResponse.Platforms };
+    return {
+      reference: pushResponse.Reference,
+      platforms: pushResponse.Platforms,
+      isTagDeferred: pushResponse.IsTagDeferred,
+    };
   });
 }
 

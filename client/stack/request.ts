@@ -15,6 +15,11 @@ export interface RevisionOptions extends Pick<ServiceWaitOptions, "quiet" | "tim
   readonly message?: string | undefined;
 }
 
+export interface BuiltImage extends PinnedImage {
+  /** Set if the push has left it to the deploy to move the tag. */
+  readonly isTagDeferred?: boolean | undefined;
+}
+
 /** Validated compose files, and the options of their deploy. */
 export interface StackRequest {
   readonly stack: string;
@@ -31,7 +36,7 @@ export interface StackRequest {
     readonly "resolve-image"?: string | undefined;
   };
   /** The images that this deploy has built, keyed by normalized name. */
-  readonly builtImages?: ReadonlyMap<string, PinnedImage>;
+  readonly builtImages?: ReadonlyMap<string, BuiltImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
   /** Called once the deploy no longer depends on this client. With older managers, it is never called. */
@@ -68,12 +73,14 @@ export function toDeployBody(deployment: Deployment): DeployBody {
       isExternal(object ?? {}) ? [getObjectName(stack, key, object)] : [],
     );
   const StackNames = listStackNames(compose, listPrunedKeys(deployment));
+  const untagged = [...(deployment.builtImages?.values() ?? [])].filter(({ isTagDeferred }) => isTagDeferred);
   return {
     ...toRevisionFields(options),
     Services: services.map(({ key, spec, auth }) => ({
       Spec: spec,
       DependsOn: listDependencyNames(deployment, key),
       DeployLabels: listDeployLabels(compose, key),
+      ...(untagged.some(({ reference }) => reference === spec.TaskTemplate.ContainerSpec.Image) && { TagImage: true }),
       ...(auth !== undefined && { RegistryAuth: auth }),
     })),
     Networks: plan.networks,

@@ -37,6 +37,8 @@ export interface PushImageRequest {
 export interface PushImageResponse {
   /** The reference to use in a service spec, such as "app:v2@sha256:…". */
   readonly Reference: string;
+  /** Set if the parameter `deferTag=true` took effect. The stack deploy must then set `TagImage`. */
+  readonly IsTagDeferred?: true;
   readonly Digest: string;
   readonly Platforms: readonly Platform[];
   /** The hostnames of the nodes that have the image. */

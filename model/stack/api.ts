@@ -31,6 +31,8 @@ export interface StackServiceRequest<Spec = unknown> {
   readonly RegistryAuth?: string;
   /** The `skein.*` labels that the file sets under `deploy.labels` instead of `x-skein`. */
   readonly DeployLabels?: readonly string[];
+  /** If the deploy is accepted, points the stack's tag at the pushed image, which the spec names as NAME:TAG@DIGEST. */
+  readonly TagImage?: boolean;
 }
 
 interface StackOptions {

@@ -1,7 +1,10 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
+import { FakeDocker } from "../../../cli/image/test/fake-docker.ts";
+import { skein } from "../../../cli/test/session.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
@@ -268,4 +271,28 @@ describe("uploads", () => {
     const reply = await admin.request("POST", "/skein/v1/images", body);
     expect([reply.status, reply.body.message]).toEqual([400, expect.stringContaining(message)]);
   });
+});
+
+test("moves the tag of a built image only when the leader accepts the deploy", async () => {
+  const { directory } = cluster;
+  const docker = new FakeDocker(join(directory, "docker"));
+  writeFileSync(join(directory, "Dockerfile"), "FROM scratch");
+  const deploy = (layer: string, volumes: readonly string[] = []): ReturnType<typeof skein> => {
+    const built = { build: ".", platform: "linux/amd64", volumes, deploy: { replicas: 0 } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services: { built } }));
+    docker.setImage([layer]);
+    const host = `unix://${join(directory, "shop-ci")}`;
+    return skein(["stack", "deploy", "--detach", "shop"], { host, directory, environment: docker.environment });
+  };
+  const getTagged = async (): Promise<string> => `shop_built:latest@${await resolve(shop, "shop_built:latest")}`;
+  expect(await deploy("first build")).toMatchObject({ exitCode: 0 });
+  const first = await getImage("shop_built");
+  expect(await deploy("second build", ["/srv:/srv"])).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining("Pushed"),
+  });
+  expect(await getTagged()).toBe(first);
+  expect(await deploy("second build")).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("sent 0 of 1") });
+  expect(await getTagged()).toBe(await getImage("shop_built"));
+  expect(await getTagged()).not.toBe(first);
 });

@@ -3,6 +3,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import { getContentDigest } from "../../../../base/io/digest.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import type { PushImageResponse } from "../../../../model/image/api.ts";
 import {
   getRequiredImageCopyCount,
@@ -39,18 +40,20 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   const { digest } = stagedImage;
   await manager.submit({ kind: "stageImage", stack, ...stagedImage, ...getPrivilegeFields(caller) }, signal);
   const { holders, failure } = await waitForCopies(manager, { stack, name, ...stagedImage }, signal);
+  const discard = { kind: "discardLayers", stack, diffIds: push.configs.flatMap(({ diffIds }) => diffIds) } as const;
   if (failure !== undefined) {
     // Discard the uploaded layers, because they may have caused the failure. The next push uploads them again.
-    await manager.submit(
-      { kind: "discardLayers", stack, diffIds: push.configs.flatMap(({ diffIds }) => diffIds) },
-      signal,
-    );
+    await manager.submit(discard, signal);
     throw new SkeinError("UNKNOWN", { reason: `failed to push image ${name}: ${failure}` });
   }
-  await manager.submit({ kind: "tagImage", stack, digest, name }, signal);
+  // Only a stack revision can set the tag later.
+  const isTagDeferred =
+    call.query.get("deferTag") === "true" && listManagersWithout(manager.view().nodes(), "stackRevisions").length === 0;
+  await manager.submit(isTagDeferred ? discard : { kind: "tagImage", stack, digest, name }, signal);
   const view = manager.view();
   const response: PushImageResponse = {
     Reference: `${name}@${digest}`,
+    ...(isTagDeferred && { IsTagDeferred: true }),
     Digest: digest,
     Platforms: stagedImage.content.platforms.map(convertPlatform),
     Nodes: holders.map((id) => getNodeName(view, id)),

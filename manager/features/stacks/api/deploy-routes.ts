@@ -83,7 +83,7 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
 function toRequestedService(
   manager: ManagerBackend,
   stack: string,
-  { Spec, DependsOn = [], DeployLabels = [], RegistryAuth = "" }: StackServiceRequest<ServiceSpec>,
+  { Spec, DependsOn = [], DeployLabels = [], RegistryAuth = "", TagImage }: StackServiceRequest<ServiceSpec>,
 ): RequestedService {
   const view = manager.view();
   const service = findStackService(view, stack, Spec.Name);
@@ -91,6 +91,7 @@ function toRequestedService(
   return {
     ...pinStoredImage(view, Spec, service),
     dependsOn: DependsOn,
+...(TagImage === true && { tagsImage: true, isPushed: true }),
     extensionLabels: listExtensionLabels(Spec, DeployLabels, service),
     ...(registryAuth !== undefined && { registryAuth }),
   };

@@ -45,6 +45,7 @@ const contentFields = {
         DependsOn: names,
         RegistryAuth: text,
         DeployLabels: names,
+        TagImage: flag,
       },
       { defaults: { Spec: parseServiceSpec({ TaskTemplate: { ContainerSpec: {} } }) } },
     ),

@@ -33,6 +33,7 @@ export interface RequestedService extends Pick<PlannedService, "dependsOn" | "ex
   readonly spec: ServiceSpec;
   readonly registryAuth?: string;
   readonly storedImage?: string;
+  readonly tagsImage?: true;
 }
 
 /** The user for whom the commands of a revision are authorized and audited. */

@@ -1,3 +1,4 @@
+import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { notImplemented } from "../../../../base/error.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
@@ -12,7 +13,7 @@ import { findBaseline, listDroppedRouteLabels, listManualChanges } from "../manu
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
-import { type DeployRequest, toActor } from "./request.ts";
+import { type Actor, type DeployRequest, executeAs, toActor } from "./request.ts";
 import { putRevision } from "./retention.ts";
 import { proposeRollback } from "./rollback.ts";
 
@@ -35,8 +36,21 @@ export function submitRevision(
   const proposal =
     command.kind === "deployStack" ? proposeDeploy(draft, command) : proposeRollback(draft, command, actor);
   const { response, isPartial } = admit(draft, proposal, actor);
+  if (isPartial !== true && command.isDryRun !== true) tagImages(draft, proposal, actor);
   const hasMore = response.Revision === undefined ? isPartial === true : advance(draft, id, context);
   return { warnings: response.Warnings, stack: response, hasMore };
+}
+
+/**
+ * The tags of built images move in the Raft entry that accepts the deploy. If they moved earlier, `skein.follow` would
+ * roll out the image of a rejected deploy. If they moved later, it could undo an accepted deploy.
+ */
+function tagImages(draft: Draft, { id: stack, services }: Proposal, actor: Actor): void {
+  for (const { spec, storedImage: digest } of services.filter(({ tagsImage }) => tagsImage)) {
+    const name = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
+    if (digest !== undefined && resolveStoredTag(draft, stack, name)?.id !== digest)
+      executeAs(draft, { kind: "tagImage", stack, digest, name }, actor);
+  }
 }
 
 function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
