@@ -24,9 +24,7 @@ export async function checkExternalNetworks(api: Api, plan: StackPlan): Promise<
 }
 
 /** The managers report a taken name with Docker's message. This adds the owner, if the caller may see it, and the fix. */
-export async function rejectTakenNetwork(api: Api, reason: string): Promise<void> {
-  const name = /network with name (\S+) already exists/.exec(reason)?.[1];
-  if (name === undefined) return;
+export async function rejectTakenNetwork(api: Api, name: string): Promise<never> {
   const owner = (await findNetwork(api, name, "swarm"))?.Labels?.[namespaceLabel];
   throw new CliError(
     `network with name ${name} already exists${owner === undefined ? "" : ` in stack ${escapeLine(owner)}`}: set its "name" from a variable to give each stack its own network, or set "external: true" to share it`,

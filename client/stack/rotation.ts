@@ -125,7 +125,7 @@ export async function storeVersion(context: ClientContext, plan: RotationPlan, c
       `the name of the next version, ${nextName}, exceeds ${maxNameLength} characters: create a ${kind} with a shorter name and update the services`,
     );
   const { [versionLabel]: _, ...Labels } = newest.Spec.Labels;
-  return (await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content })).name;
+  return await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content });
 }
 
 export interface ServiceUpdateResult {

@@ -13,29 +13,20 @@ export type SecretConfigKind = "secret" | "config";
  */
 export const versionLabel = "skein.version-of";
 
-interface StoredFile {
-  readonly name: string;
-  /** All versions except the newest two. */
-  readonly older: readonly SecretOrConfig[];
-}
-
-/** Stores the content as the next version, unless the newest version already has that content. */
+/** Stores the content as the next version, unless the newest version already has that content. Returns its name. */
 export async function storeFile(
   context: ClientContext,
   kind: SecretConfigKind,
   spec: SecretOrConfigSpec,
-): Promise<StoredFile> {
+): Promise<string> {
   const { api, terminal } = context;
-  const versions = await listVersions(api, kind, spec.Name);
-  const newest = versions.at(-1);
+  const newest = (await listVersions(api, kind, spec.Name)).at(-1);
   try {
-    if (newest !== undefined && (await tryUpdateLabels(api, kind, newest, spec))) {
-      return { name: newest.Spec.Name, older: versions.slice(0, -2) };
-    }
+    if (newest !== undefined && (await tryUpdateLabels(api, kind, newest, spec))) return newest.Spec.Name;
     const next = getNextVersionName(spec, newest);
     terminal.printLine(`Creating ${kind} ${next}`);
     await api.post(`/${kind}s/create`, { body: toVersionSpec(spec, next) });
-    return { name: next, older: versions.slice(0, -1) };
+    return next;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     // A concurrent deploy may have stored a newer version.
@@ -52,7 +43,8 @@ export function getNextVersionName(
   return newest === undefined ? Name : `${Name}.${getVersionNumber(newest) + 1}`;
 }
 
-interface FilePreview extends StoredFile {
+interface FilePreview {
+  readonly name: string;
   readonly effect: "create" | "change" | "keep";
 }
 
@@ -62,14 +54,13 @@ interface FilePreview extends StoredFile {
  * content differs, the managers reject the update. If it is the same, the update changes nothing.
  */
 export async function previewFile(api: Api, kind: SecretConfigKind, spec: SecretOrConfigSpec): Promise<FilePreview> {
-  const versions = await listVersions(api, kind, spec.Name);
-  const newest = versions.at(-1);
+  const newest = (await listVersions(api, kind, spec.Name)).at(-1);
   if (newest === undefined || !(await tryUpdateLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
-    return { effect: "create", name: getNextVersionName(spec, newest), older: versions.slice(0, -1) };
+    return { effect: "create", name: getNextVersionName(spec, newest) };
   }
   const { Name: name, Labels } = newest.Spec;
   const effect = isDeepEqual(toVersionSpec(spec, name).Labels, Labels) ? "keep" : "change";
-  return { effect, name, older: versions.slice(0, -2) };
+  return { effect, name };
 }
 
 /** Lists all versions, oldest first. */

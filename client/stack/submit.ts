@@ -39,7 +39,8 @@ export async function submitDeployment(
 
 /** The managers reject a mode change with Docker's message. `diffService` throws an error with the modes and the fix. */
 async function explainRejection({ api }: ClientContext, { services }: Deployment, error: unknown): Promise<never> {
-  if (error instanceof ApiError) await rejectTakenNetwork(api, error.reason);
+  const network = error instanceof ApiError && /network with name (\S+) already exists/.exec(error.reason)?.[1];
+  if (network) await rejectTakenNetwork(api, network);
   if (error instanceof ApiError && error.reason.includes("service mode change is not allowed"))
     for (const { before, spec } of services) diffService(before?.Spec, spec);
   throw error;

@@ -1,7 +1,10 @@
+import { omit } from "../../base/collections.ts";
 import { precondition } from "../../base/error.ts";
 import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
 import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
+import { withStoppedLabel } from "../labels/stopped.ts";
+import type { ServiceSpec } from "../service/spec.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { addReleaseDependencies } from "./release-order.ts";
 import { sortForRemoval } from "./removal-order.ts";
@@ -79,6 +82,11 @@ export function orderDeploy(input: OrderInput): DeployOrder {
     ...toRemovals(serving),
   ];
   return { steps, reservations, handovers, laterReleases };
+}
+
+/** Returns the spec that a `stop` step writes. */
+export function toStoppedSpec(spec: ServiceSpec): ServiceSpec {
+  return { ...withStoppedLabel(spec, true), EndpointSpec: omit(spec.EndpointSpec ?? {}, ["Ports"]) };
 }
 
 function toWait(running: readonly string[], released: readonly string[]): readonly DeployStep[] {

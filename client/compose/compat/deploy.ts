@@ -4,11 +4,10 @@ import { CliError } from "../../error.ts";
 import { prepareDeployment } from "../../stack/prepare.ts";
 import type { Deployment } from "../../stack/request.ts";
 import { listStackServices } from "../../stack/services.ts";
-import { createObjects, planFiles, removeOutdatedVersions } from "./objects.ts";
+import { createObjects, resolveServices } from "./objects.ts";
 import { planOrder } from "./order.ts";
-import { pruneObjects } from "./prune.ts";
-import { resolveServices } from "./services.ts";
-import { StepRunner } from "./steps.ts";
+import { listRemovals, removeObjects } from "./prune.ts";
+import { type Progress, runSteps } from "./steps.ts";
 
 /** More than the rounds of `stack rm`, so that a concurrent deploy finishes last and leaves a complete stack. */
 const maxAttempts = 5;
@@ -32,16 +31,16 @@ async function attemptDeploy(
   isLast: boolean,
 ): Promise<number | "removed"> {
   const { api } = context;
-  const { stack, plan, options, services } = deployment;
+  const { stack, plan, services } = deployment;
   const order = await planOrder(api, deployment);
-  const files = await createObjects(context, deployment, await planFiles(context, deployment));
-  let runner: StepRunner | undefined;
+  const files = await createObjects(context, deployment);
+  const progress: Progress = { written: new Map(), hasWaited: false };
   // A removal during a wait is newer than this deploy, and must not be undone.
-  const mayRetry = (): boolean => !isLast && runner?.hasWaited !== true;
+  const mayRetry = (): boolean => !isLast && !progress.hasWaited;
   try {
-    runner = new StepRunner(context, { ...deployment, services: await resolveServices(api, deployment, files) }, order);
-    if (!(await runner.run())) return 1;
-    if (mayRetry() && (await isPartlyRemoved(api, stack, runner.writtenIds))) return "removed";
+    const resolved = await resolveServices(api, deployment, files);
+    if (!(await runSteps(context, { ...deployment, services: resolved, order, progress }))) return 1;
+    if (mayRetry() && (await isPartlyRemoved(api, stack, progress))) return "removed";
   } catch (error) {
     const paths = [
       ...plan.networks.map(({ Name }) => `/networks/${encodeURIComponent(Name)}`),
@@ -52,15 +51,14 @@ async function attemptDeploy(
     throw error;
   }
   // After a failure, a rollback may still need these objects.
-  await removeOutdatedVersions(context, stack, files);
-  if (options.prune === true) await pruneObjects(context, deployment);
+  await removeObjects(context, await listRemovals(api, deployment, files, await api.get("/services")));
   return 0;
 }
 
 /** If all services are gone, the stack counts as removed after the deploy. */
-async function isPartlyRemoved(api: Api, stack: string, ids: readonly string[]): Promise<boolean> {
-  const remaining = (await listStackServices(api, stack)).filter(({ ID }) => ids.includes(ID));
-  return remaining.length > 0 && remaining.length < ids.length;
+async function isPartlyRemoved(api: Api, stack: string, { written }: Progress): Promise<boolean> {
+  const remaining = (await listStackServices(api, stack)).filter(({ ID, Spec }) => written.get(Spec.Name)?.id === ID);
+  return remaining.length > 0 && remaining.length < written.size;
 }
 
 async function isAnyRemoved(api: Api, paths: readonly string[]): Promise<boolean> {

@@ -1,5 +1,5 @@
 import { listDeployLabels, listStackNames } from "../../stack/origin.ts";
-import type { Compose } from "../schema/compose-file.ts";
+import { type Deployment, listPrunedKeys } from "../../stack/request.ts";
 
 /** Keeps the URL below the server's limit of 16 KiB for the head of a request. */
 const listLengthMax = 4000;
@@ -8,13 +8,9 @@ const listLengthMax = 4000;
  * Returns the query parameters from which the managers record a service's `ComposeOrigin`. Labels would change the spec
  * of every existing service, and older managers ignore unknown parameters.
  */
-export function getOriginQuery(
-  compose: Compose,
-  key: string,
-  prunedKeys: readonly string[] = [],
-): Readonly<Record<string, string>> {
-  const labels = listDeployLabels(compose, key);
-  const names = listStackNames(compose, prunedKeys);
+export function getOriginQuery(deployment: Deployment, key: string): Readonly<Record<string, string>> {
+  const labels = listDeployLabels(deployment.compose, key);
+  const names = listStackNames(deployment.compose, listPrunedKeys(deployment));
   return {
     ...(labels.length > 0 && { deployLabels: formatList(labels) }),
     ...(names !== undefined && { stackNames: formatList(names) }),

@@ -1,18 +1,18 @@
+import { omit } from "../../../base/collections.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import type { Api } from "../../api/api.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
 import type { ClientContext } from "../../context.ts";
-import { CliError } from "../../error.ts";
 import type { StackChange } from "../../stack/changes.ts";
-import { findNetwork } from "../../stack/networks.ts";
+import { findNetwork, rejectTakenNetwork } from "../../stack/networks.ts";
 import type { Deployment } from "../../stack/request.ts";
 import { previewFile } from "../../stack/secret-config.ts";
 import { diffService, type ServiceChange } from "../convert/service-diff.ts";
-import { type NetworkRequest, namespaceLabel } from "../convert/stack-plan.ts";
-import { listOutdatedVersions, planFiles, type StackFile } from "./objects.ts";
+import { namespaceLabel } from "../convert/stack-plan.ts";
+import { planFiles, resolveServices, type StackFile } from "./objects.ts";
 import { planOrder } from "./order.ts";
-import { findUnusedObjects } from "./prune.ts";
-import { getSpecToSend, hasFailedRun, resolveServices } from "./services.ts";
+import { listRemovals } from "./prune.ts";
+import { getSpecToSend, hasFailedRun } from "./services.ts";
 
 /** Predicts the changes of `deployFromClient`, for managers that have no dry run. */
 export async function previewFromClient(
@@ -20,62 +20,35 @@ export async function previewFromClient(
   deployment: Deployment,
 ): Promise<readonly StackChange[]> {
   const { api } = context;
-  const { stack, plan, options, existing, pruned } = deployment;
   await planOrder(api, deployment);
-  const changes = await Promise.all(plan.networks.map((network) => previewNetwork(api, network)));
-  const files: StackFile[] = [];
-  for (const file of await planFiles(context, deployment)) {
-    const { effect, name, older } =
-      file.spec === undefined ? { ...file, effect: "keep" as const } : await previewFile(api, file.kind, file.spec);
-    files.push({ ...file, name, older, isMissing: effect === "create" });
-    const details = { create: name === file.source ? [] : ["new content"], change: ["labels"], keep: [] }[effect];
-    changes.push(createChange(file.kind, name, effect, ...details));
+  const [changes, files]: [StackChange[], StackFile[]] = [[], []];
+  for (const { Name: name } of deployment.plan.networks) {
+    const found = await findNetwork(api, name, "swarm");
+    const exists = found?.Name === name;
+    if (exists && found.Labels?.[namespaceLabel] !== deployment.stack) await rejectTakenNetwork(api, name);
+    changes.push({ kind: "network", name, effect: exists ? "keep" : "create", details: [] });
   }
+  for (const file of await planFiles(context, deployment)) {
+    const { kind, spec, source } = file;
+    const { effect, name } = spec ? await previewFile(api, kind, spec) : { ...file, effect: "keep" as const };
+    files.push({ ...file, name, isMissing: effect === "create" });
+    const details = { create: name === source ? [] : ["new content"], change: ["labels"], keep: [] }[effect];
+    changes.push({ kind, name, effect, details });
+  }
+  const outcome = new Map((await api.get<readonly Service[]>("/services")).map((service) => [service.ID, service]));
+  for (const { ID } of deployment.pruned) outcome.delete(ID);
   for (const service of await resolveServices(api, deployment, files)) {
     const { before, spec } = service;
     const change = diffService(before?.Spec, await withNetworkIds(api, getSpecToSend(service)));
-    const retry = { ...previewResume(before, change), ...(await previewRerun(api, before, change)) };
-    changes.push({ kind: "service", name: spec.Name, ...change, ...retry });
+    const isRerun = change.effect === "keep" && before !== undefined && (await hasFailedRun(api, before));
+    const rerun = isRerun && { effect: "restart" as const, details: ["the last run failed"] };
+    changes.push({ kind: "service", name: spec.Name, ...change, ...previewResume(before, change), ...rerun });
+    const updated = change.after && before && { Spec: change.after, PreviousSpec: before.Spec };
+    if (before !== undefined) outcome.set(before.ID, { ...omit(before, ["UpdateStatus"]), ...updated });
   }
-  const rollbackSpecs = existing
-    .filter((service) => !pruned.includes(service))
-    .map(({ Spec, PreviousSpec }) =>
-      changes.some(({ name, after }) => name === Spec.Name && after !== undefined) ? Spec : PreviousSpec,
-    );
-  const outdated = files.flatMap((file) =>
-    listOutdatedVersions(stack, file, rollbackSpecs).map(({ Spec }) =>
-      createChange(file.kind, Spec.Name, "remove", "superseded by newer versions"),
-    ),
-  );
-  return [...changes, ...outdated, ...(options.prune === true ? await previewPrune(api, deployment) : [])];
-}
-
-async function previewPrune(api: Api, deployment: Deployment): Promise<readonly StackChange[]> {
-  const { services, pruned } = deployment;
-  const replaced = new Set([...services.map(({ spec }) => spec.Name), ...pruned.map(({ Spec }) => Spec.Name)]);
-  const unusedObjects = await findUnusedObjects(api, deployment, ({ Spec }) => !replaced.has(Spec.Name));
-  return unusedObjects.map(({ kind, name }) => createChange(kind, name, "remove", "unused"));
-}
-
-async function previewRerun(
-  api: Api,
-  before: Service | undefined,
-  { effect }: ServiceChange,
-): Promise<Partial<StackChange>> {
-  const isRerun = effect === "keep" && before !== undefined && (await hasFailedRun(api, before));
-  return isRerun ? { effect: "restart", details: ["the last run failed"] } : {};
-}
-
-async function previewNetwork(api: Api, requested: NetworkRequest): Promise<StackChange> {
-  const { Name, Labels } = requested;
-  const found = await findNetwork(api, Name, "swarm");
-  if (found?.Name !== Name) return createChange("network", Name, "create");
-  if (found.Labels?.[namespaceLabel] !== Labels[namespaceLabel]) {
-    throw new CliError(
-      `network ${Name} already exists and does not belong to this stack: declare it as external or rename it`,
-    );
-  }
-  return createChange("network", Name, "keep");
+  for (const { kind, name, reason } of await listRemovals(api, deployment, files, [...outcome.values()]))
+    changes.push({ kind, name, effect: "remove", details: [reason] });
+  return changes;
 }
 
 /** Reports a restart if the service has a paused update, because sending the same spec again resumes that update. */
@@ -95,19 +68,7 @@ function previewResume(before: Service | undefined, change: ServiceChange): Part
   return isResumed ? { effect: "restart", details: [...details, `${verb} the paused update`] } : {};
 }
 
-function createChange(
-  kind: StackChange["kind"],
-  name: string,
-  effect: StackChange["effect"],
-  ...details: string[]
-): StackChange {
-  return { kind, name, effect, details };
-}
-
-/**
- * Replaces network names with IDs, because stored specs reference networks by ID. A network that the deploy would
- * create has no ID yet, and keeps its name.
- */
+/** Stored specs refer to networks by ID. A network that the deploy would create keeps its name. */
 async function withNetworkIds(api: Api, spec: ServiceSpec): Promise<ServiceSpec> {
   const attachments = (spec.TaskTemplate.Networks ?? []).map(async (attachment) => {
     const found = await findNetwork(api, attachment.Target, "swarm");

@@ -1,83 +1,67 @@
 import type { Service } from "../../../model/api/responses.ts";
+import { toVersion, versionLabel } from "../../../model/stack/file-versions.ts";
+import { getPruneExceptions, selectObsolete } from "../../../model/stack/prune.ts";
 import { type Api, ApiError } from "../../api/api.ts";
 import type { ClientContext } from "../../context.ts";
 import { CliError } from "../../error.ts";
 import { listStackObjects, removeIfExists, type StackObject } from "../../stack/remove.ts";
-import type { StackRequest } from "../../stack/request.ts";
-import { versionLabel } from "../../stack/secret-config.ts";
+import { type Deployment, toDeployBody } from "../../stack/request.ts";
+import { listUses } from "../../stack/rotation.ts";
 import { indentContinuationLines } from "../../text/escape.ts";
-import { listLabelReferences } from "../convert/route-references.ts";
-import { getObjectName } from "../convert/stack-plan.ts";
+import type { StackFile } from "./objects.ts";
 
-/**
- * Returns the stack's unused networks, secrets and configs. An object is unused if neither the compose file nor any
- * service refers to it. An object that the file declares as external is considered used, even if the stack created it.
- * `isUser` selects the services whose references are checked.
- */
-export async function findUnusedObjects(
+type Removal = StackObject & { readonly reason: string };
+
+const fields = { secret: "Secrets", config: "Configs", network: "Networks" } as const;
+
+/** `services` are those of the whole cluster after the deploy. Older managers have no history, so two versions are kept. */
+export async function listRemovals(
   api: Api,
-  { stack, compose, plan }: StackRequest,
-  isUser: (service: Service) => boolean = () => true,
-): Promise<readonly StackObject[]> {
-  const externalNetworks = Object.entries(compose.networks ?? {}).filter(([, network]) => network?.external);
-  const getNames = (objects: readonly [string, Parameters<typeof getObjectName>[2] | null][]): readonly string[] =>
-    objects.map(([key, object]) => getObjectName(stack, key, object ?? undefined));
-  const neededNamesByKind = {
-    network: new Set([...plan.networks.map(({ Name }) => Name), ...getNames(externalNetworks)]),
-    secret: new Set(getNames(Object.entries(compose.secrets ?? {}))),
-    config: new Set(getNames(Object.entries(compose.configs ?? {}))),
-  };
-  const candidates = (await listStackObjects(api, stack)).filter(
-    ({ kind, name, labels }) =>
-      kind !== "service" &&
-      !neededNamesByKind[kind].has(name) &&
-      !neededNamesByKind[kind].has(labels[versionLabel] ?? name),
+  deployment: Deployment,
+  files: readonly StackFile[],
+  services: readonly Service[],
+): Promise<readonly Removal[]> {
+  const body = toDeployBody(deployment);
+  const kept = getPruneExceptions(body, body.Keep);
+  const missing = files.flatMap(({ kind, name, spec, isMissing }) =>
+    spec && isMissing ? [{ kind, name, id: "", labels: toVersion(spec, name).Labels }] : [],
   );
-  if (candidates.length === 0) return [];
-  const users = (await api.get<readonly Service[]>("/services")).filter(isUser);
-  const specs = users.flatMap(getActiveSpecs);
-  const usedIds = new Set(specs.flatMap(getReferencedIds));
-  const routeReferences = specs.flatMap(({ Labels }) => listLabelReferences(Labels));
-  return candidates.filter(
-    ({ id, kind, name }) =>
-      !usedIds.has(id) && !routeReferences.some((other) => other.kind === kind && other.name === name),
-  );
+  const objects = [...(await listStackObjects(api, deployment.stack)), ...missing];
+  return (["secret", "config", "network"] as const).flatMap((kind) => {
+    const names = files.flatMap((file) => (file.kind === kind ? (file.spec?.Name ?? []) : []));
+    const rows = objects
+      .filter((object) => object.kind === kind)
+      .map((object) => ({ ...object, spec: { Name: object.name, Labels: object.labels } }));
+    return selectObsolete(rows, [...names, ...(kept[fields[kind]] ?? [])], 2)
+      .filter(({ row, reason }) =>
+        reason === "unused" ? body.Prune : names.includes(row.labels[versionLabel] ?? row.name),
+      )
+      .map(({ row, reason }) => ({ ...row, reason }))
+      .filter((removal) => !services.some((service) => needsObject(service, removal)));
+  });
 }
 
-/**
- * Returns the specs that the service's tasks may still use. The previous spec is included in two cases:
- * - An unfinished update could still roll back automatically, which can happen with `--detach`.
- * - The update is still running its release command or canary tasks.
- */
-function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
+/** A prune respects the previous spec only while an update is held, or can still roll back automatically. */
+function needsObject({ Spec, PreviousSpec = Spec, UpdateStatus }: Service, removal: Removal): boolean {
+  const { kind, id, name, reason } = removal;
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
-  return (mayRollBack || UpdateStatus?.Phase !== undefined) && PreviousSpec !== undefined
-    ? [Spec, PreviousSpec]
-    : [Spec];
+  const needsPrevious = reason !== "unused" || mayRollBack || UpdateStatus?.Phase !== undefined;
+  return [Spec, needsPrevious ? PreviousSpec : Spec].some((spec) =>
+    kind === "secret" || kind === "config"
+      ? listUses(kind, spec).some((use) => use.name === name)
+      : (spec.TaskTemplate.Networks ?? spec.Networks)?.some(({ Target }) => Target === id),
+  );
 }
 
-function getReferencedIds({ TaskTemplate, Networks }: Service["Spec"]): readonly string[] {
-  const { Secrets, Configs } = TaskTemplate.ContainerSpec;
-  return [
-    ...(TaskTemplate.Networks ?? Networks ?? []).map(({ Target }) => Target),
-    ...(Secrets ?? []).map(({ SecretID }) => SecretID),
-    ...(Configs ?? []).map(({ ConfigID }) => ConfigID),
-  ];
-}
-
-/**
- * Removes the stack's unused networks, secrets and configs. If a task or container still uses an object, the object is
- * kept and a warning is printed.
- */
-export async function pruneObjects({ api, terminal }: ClientContext, request: StackRequest): Promise<void> {
-  for (const { kind, id, name } of await findUnusedObjects(api, request)) {
+export async function removeObjects({ api, terminal }: ClientContext, removals: readonly Removal[]): Promise<void> {
+  for (const { kind, id, name, reason } of removals) {
     try {
       await removeIfExists(api, `/${kind}s/${id}`);
-      terminal.printLine(`Removing ${kind} ${name}`);
+      terminal.printLine(`Removing ${reason === "unused" ? "" : "outdated "}${kind} ${name}`);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const failure = `failed to remove ${kind} ${name}: ${indentContinuationLines(error.reason)}`;
-      if (!error.reason.includes("is in use")) throw new CliError(failure);
+      if (reason === "unused" && !error.reason.includes("is in use")) throw new CliError(failure);
       terminal.warn(`warning: ${failure}. Deploy with --prune again when the ${kind} is no longer in use\n`);
     }
   }

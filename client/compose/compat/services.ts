@@ -8,31 +8,10 @@ import { CliError } from "../../error.ts";
 import { computeConvergence, getPreviousUpdateStartTime, type WaitTarget } from "../../service/convergence.ts";
 import { sendSpec } from "../../service/spec/send.ts";
 import { copyImage } from "../../stack/images.ts";
-import { type Deployment, type FileService, listPrunedKeys } from "../../stack/request.ts";
+import type { Deployment, FileService } from "../../stack/request.ts";
 import { listStackServices } from "../../stack/services.ts";
 import { printWarnings } from "../../stack/warnings.ts";
-import { getLabelsForUpdate } from "../convert/recorded-labels.ts";
-import { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
-import { resolveReferences, type StackFile } from "./objects.ts";
 import { getOriginQuery } from "./origin-query.ts";
-
-/** Points the specs at the stored versions of their secrets and configs. */
-export async function resolveServices(
-  api: Api,
-  { stack, compose, services }: Deployment,
-  files: readonly StackFile[],
-): Promise<readonly FileService[]> {
-  const resolved: FileService[] = [];
-  for (const service of services) {
-    const requested = getRequestedFiles(stack, compose.services?.[service.key] ?? {}, compose);
-    const spec = toServiceSpec(stack, service.key, compose, await resolveReferences(api, requested, files));
-    resolved.push({
-      ...service,
-      spec: { ...spec, TaskTemplate: copyImage(spec.TaskTemplate, service.spec.TaskTemplate) },
-    });
-  }
-  return resolved;
-}
 
 /** Keeps the fields that would otherwise make an unchanged deploy look like a change. */
 export function getSpecToSend({ spec, before }: FileService): ServiceSpec {
@@ -41,8 +20,7 @@ export function getSpecToSend({ spec, before }: FileService): ServiceSpec {
   const { Image } = spec.TaskTemplate.ContainerSpec;
   const isSameDigest = Image.includes("@") && Image === current.ContainerSpec.Image;
   const task = isSameDigest ? copyImage(spec.TaskTemplate, current) : spec.TaskTemplate;
-  const Labels = getLabelsForUpdate(before, spec.Labels);
-  return { ...spec, Labels, TaskTemplate: { ...task, ForceUpdate: current.ForceUpdate ?? 0 } };
+  return { ...spec, TaskTemplate: { ...task, ForceUpdate: current.ForceUpdate ?? 0 } };
 }
 
 /**
@@ -56,16 +34,14 @@ export async function writeService(
   hasWaited: boolean,
 ): Promise<WaitTarget> {
   const { key, spec, before } = service;
-  const origin = getOriginQuery(deployment.compose, key, listPrunedKeys(deployment));
   try {
-    return await send(context, service, { ...(hasWaited && { overwrite: "false" }), ...origin });
+    return await send(context, service, {
+      ...(hasWaited && { overwrite: "false" }),
+      ...getOriginQuery(deployment, key),
+    });
   } catch (error) {
-    if (
-      hasWaited &&
-      before === undefined &&
-      error instanceof ApiError &&
-      error.reason.includes("update out of sequence")
-    )
+    const isOutOfSequence = error instanceof ApiError && error.reason.includes("update out of sequence");
+    if (hasWaited && before === undefined && isOutOfSequence)
       throw new CliError(`service ${spec.Name} was created by a concurrent deploy and was left unchanged`);
     if (hasWaited || !(error instanceof CliError)) throw error;
     const current = (await listStackServices(context.api, deployment.stack)).find(
@@ -95,17 +71,6 @@ async function send({ api, terminal }: ClientContext, service: FileService, quer
     previousUpdateStartTime: getPreviousUpdateStartTime(result.before),
     keptImage: result.keptImage,
   };
-}
-
-/** Frees the ports, volumes and reservations of a service for its successor, but keeps its routes. */
-export async function stopService({ api, terminal }: ClientContext, service: Service): Promise<void> {
-  const { Spec } = service;
-  terminal.printLine(`Stopping service ${Spec.Name}`);
-  await sendSpec(api, service, {
-    ...Spec,
-    Labels: { ...Spec.Labels, "skein.stopped": "true" },
-    EndpointSpec: { ...Spec.EndpointSpec, Ports: [] },
-  });
 }
 
 /** Whether the service is an unscheduled job with a failed task that the restart policy will not retry. */

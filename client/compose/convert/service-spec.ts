@@ -29,17 +29,12 @@ import { toSkeinLabels } from "../schema/skein-keys.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
 import { getImageName } from "./build-rules.ts";
 import { toMounts } from "./mounts.ts";
-import { type RouteReference, renameAuthServices, renameRouteReferences } from "./route-references.ts";
+import { renameAuthServices, renameRouteReferences } from "./route-references.ts";
 import { getObjectName, imageLabel, withStackLabel } from "./stack-plan.ts";
 
 export interface FileReferences {
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
-  /**
-   * Returns the name of the newest version of a secret or config that an HTTP route uses. Set only if the stack keeps
-   * versions of its secrets and configs.
-   */
-  readonly getNewestName?: (reference: RouteReference) => string | undefined;
 }
 
 /** Returns the secrets and configs that a service references. They are identified by their names in the swarm. */
@@ -61,11 +56,9 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
   const keysWithServiceNames = renameAuthServices(service["x-skein"] ?? {}, (name) =>
     Object.hasOwn(compose.services ?? {}, name) ? `${stack}_${name}` : name,
   );
-  const skeinKeys = renameRouteReferences(keysWithServiceNames, (reference) => {
-    const { kind } = reference;
-    const name = getObjectName(stack, reference.name, compose[`${kind}s`]?.[reference.name]);
-    return references.getNewestName?.({ kind, name }) ?? name;
-  });
+  const skeinKeys = renameRouteReferences(keysWithServiceNames, ({ kind, name }) =>
+    getObjectName(stack, name, compose[`${kind}s`]?.[name]),
+  );
   return {
     Name: `${stack}_${key}`,
     Labels: {

@@ -11,6 +11,7 @@ import type {
   StackRollbackRequest,
   StackServiceRequest,
 } from "../../../../model/stack/api.ts";
+import { getPruneExceptions } from "../../../../model/stack/prune.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { getIdParameter } from "../../../api/command-route.ts";
@@ -53,18 +54,13 @@ function getPartOwner(call: Call): string {
 
 async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = readDocument(deploySchema, readJson(call));
-  const { Parts = [], Keep = {}, StackNames = [], Prune, Atomic = false } = request;
+  const { Parts = [], Keep, StackNames = [], Prune, Atomic = false } = request;
   const options = parseOptions(call, request);
   const { id: stack } = options;
   const parts = Parts.map((id) => manager.getComponent(createPartStore).take(getPartOwner(call), id));
   const content = joinContent(stack, [...parts, request]);
   const services = content.Services.map((service) => toRequestedService(manager, stack, service));
   const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
-  const keep = (kind: "Networks" | "Secrets" | "Configs"): readonly string[] => [
-    ...(Keep[kind] ?? []),
-    ...content[kind].map(({ Name }) => Name),
-  ];
-  const pruneExcept = { ...Keep, Networks: keep("Networks"), Secrets: keep("Secrets"), Configs: keep("Configs") };
   return await submit(manager, call, {
     kind: "deployStack",
     ...options,
@@ -74,7 +70,7 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
     configs: content.Configs,
     isAtomic: Atomic,
     ...(dnsNames && { dnsNames }),
-    ...(Prune === true && { pruneExcept }),
+    ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
     // The command rejects an invalid spec.
     warnings: services.flatMap(({ spec }) => tolerateInvalidSpec(() => listSpecWarnings(manager, spec), [])),
   });
@@ -91,7 +87,7 @@ function toRequestedService(
   return {
     ...pinStoredImage(view, Spec, service),
     dependsOn: DependsOn,
-...(TagImage === true && { tagsImage: true, isPushed: true }),
+    ...(TagImage === true && { tagsImage: true, isPushed: true }),
     extensionLabels: listExtensionLabels(Spec, DeployLabels, service),
     ...(registryAuth !== undefined && { registryAuth }),
   };

@@ -7,6 +7,8 @@ import type { Config, Secret, SecretOrConfigSpec } from "../../../../model/servi
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import { describeForeignFile, withFileVersions } from "../../../../model/stack/file-references.ts";
+import { fileKinds, getNextVersionName, groupVersions, toVersion } from "../../../../model/stack/file-versions.ts";
 import { AuthorizationError } from "../../../authz/rbac/errors.ts";
 import { getOwner } from "../../../authz/rbac/stack-owner.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
@@ -18,14 +20,7 @@ import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
 import { listServices } from "../history.ts";
 import { type Actor, type DeployRequest, executeAs, withSubject } from "./request.ts";
 
-/* Secrets and configs are immutable, so a changed file is stored as a new version: NAME, NAME.2, NAME.3 and so on. */
-
 type FileRow = Secret | Config;
-
-/** On every version except the first. The value is the name of the first version. */
-const versionLabel = "skein.version-of";
-
-export const fileKinds = ["secret", "config"] as const;
 
 interface StoredFiles {
   /** Maps the `referenceKey` of a requested name to the name of the chosen version. */
@@ -64,10 +59,8 @@ export function storeFiles(draft: Draft, request: DeployRequest, actor: Actor): 
       stored.names.set(referenceKey(kind, requested.Name), change.Name);
       stored.changes.push(change);
       if (foreign === undefined) continue;
-      const effect = needsCopy ? `this stack's content is stored as ${change.Name}` : "both stacks use it";
-      stored.warnings.push(
-        `${kind} ${requested.Name} belongs to stack ${getOwner(foreign.spec.Labels)} and is not changed, so ${effect}: remove its "name", or declare it as external`,
-      );
+      const copy = needsCopy ? change.Name : undefined;
+      stored.warnings.push(describeForeignFile(`${kind} ${requested.Name}`, getOwner(foreign.spec.Labels), copy));
     }
   }
   return stored;
@@ -83,7 +76,7 @@ function createVersion(
   { kind, spec, newest }: FileRequest & { readonly newest: FileRow | undefined },
   actor: Actor,
 ): StackObjectChange {
-  const next = newest === undefined ? spec : toVersion(spec, `${spec.Name}.${getVersionNumber(newest) + 1}`);
+  const next = toVersion(spec, getNextVersionName(spec.Name, newest?.spec));
   validateSecretOrConfigSpec(kind, next);
   executeAs(draft, { kind: kind === "secret" ? "createSecret" : "createConfig", spec: next }, actor);
   return toChange(kind, next, "create", ...(newest === undefined ? [] : ["new content"]));
@@ -108,24 +101,6 @@ function toChange(
   ...Details: string[]
 ): StackObjectChange {
   return { Kind, Name, Effect, Details };
-}
-
-function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
-  return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
-}
-
-/** Groups secrets or configs by the name of their first version. Each group is sorted oldest first. */
-export function groupVersions(rows: readonly FileRow[]): ReadonlyMap<string, readonly FileRow[]> {
-  const sorted = rows.toSorted((left, right) => getVersionNumber(left) - getVersionNumber(right));
-  return Map.groupBy(sorted, ({ spec }) => {
-    const first = spec.Labels[versionLabel];
-    return first !== undefined && spec.Name.startsWith(`${first}.`) ? first : spec.Name;
-  });
-}
-
-function getVersionNumber({ spec }: FileRow): number {
-  const first = spec.Labels[versionLabel];
-  return (first !== undefined && Number(spec.Name.slice(first.length + 1))) || 1;
 }
 
 function isVisibleTo({ author: { caller } }: Actor, kind: SecretOrConfigKind, row: FileRow): boolean {
@@ -172,27 +147,13 @@ export function withoutDraftIds(draft: Draft, spec: ServiceSpec): ServiceSpec {
 export function resolveFiles(draft: Draft, spec: ServiceSpec, { names }: StoredFiles, actor: Actor): ServiceSpec {
   const getName = (kind: SecretOrConfigKind, name: string): string => names.get(referenceKey(kind, name)) ?? name;
   const serviceId = draft.serviceByName(spec.Name)?.id;
-  const resolve = (kind: SecretOrConfigKind, name: string): FileRow => {
-    const row = findReferencedSecretOrConfig(draft, { kind, name: getName(kind, name) }) ?? draft.get(kind, name);
+  return withFileVersions(spec, getName, (kind, name) => {
+    const row = findReferencedSecretOrConfig(draft, { kind, name }) ?? draft.get(kind, name);
     // An admin may have mounted the file. The service's own command then decides what a deployer may change.
     const isMounted = (id: string): boolean =>
       draft.find("service", kind, id).some((user) => user.id === serviceId && isSameStackObject(user.spec, spec));
-    if (row !== undefined && (isVisibleTo(actor, kind, row) || isMounted(row.id))) return row;
+    if (row !== undefined && (isVisibleTo(actor, kind, row) || isMounted(row.id)))
+      return { id: row.id, name: row.spec.Name };
     throw new AuthorizationError("INVALID", { reason: `${kind} not found: ${name}` });
-  };
-  const container = spec.TaskTemplate.ContainerSpec;
-  const Secrets = container.Secrets?.map((reference) => {
-    const row = resolve("secret", reference.SecretName);
-    return { ...reference, SecretID: row.id, SecretName: row.spec.Name };
   });
-  const Configs = container.Configs?.map((reference) => {
-    const row = resolve("config", reference.ConfigName);
-    return { ...reference, ConfigID: row.id, ConfigName: row.spec.Name };
-  });
-  const routeLabels = listRouteReferences(getServiceSettings(spec).routes).map(
-    ({ label, kind, name }) => [label, `${kind}:${getName(kind, name)}`] as const,
-  );
-  const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };
-  const Labels = { ...spec.Labels, ...Object.fromEntries(routeLabels) };
-  return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
 }

@@ -6,6 +6,8 @@ import { getIngressSecretNames } from "../../../../model/http/ingress.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import { fileKinds } from "../../../../model/stack/file-versions.ts";
+import { selectObsolete } from "../../../../model/stack/prune.ts";
 import type { StackPlan, StackRevision } from "../../../../model/stack/stack.ts";
 import { isTerminal } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";
@@ -21,7 +23,7 @@ import {
   listDeploys,
   listRecordedServices,
 } from "../history.ts";
-import { fileKinds, groupVersions, listFileUses, listMountedFiles } from "./files.ts";
+import { listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
 
 const revisionsMax = 10;
@@ -93,13 +95,7 @@ export function listUnusedObjects(draft: Draft, stack: string, except: PruneExce
   const files = fileKinds.flatMap((kind) => {
     const keptNames = except && (except[kind === "secret" ? "Secrets" : "Configs"] ?? []);
     const own = [...draft.all(kind)].filter(({ spec }) => spec.Labels[stackLabel] === stack);
-    return [...groupVersions(own)].flatMap(([first, versions]) => {
-      const isPruned = keptNames?.includes(first) === false;
-      const rows = isPruned ? versions : versions.slice(0, -1);
-      return rows
-        .filter(({ spec }) => spec.Name === first || keptNames?.includes(spec.Name) !== true)
-        .map((row) => ({ kind, row, reason: isPruned ? "unused" : "superseded by newer versions" }));
-    });
+    return selectObsolete(own, keptNames).map((file) => ({ kind, ...file }));
   });
   const neededKeys = files.length === 0 ? new Set() : listNeededFiles(draft);
   const unusedFiles = files

@@ -1,8 +1,9 @@
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { groupVersions } from "../../../../model/stack/file-versions.ts";
 import { isSameContent } from "../../../control/secret-config.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findStackService } from "../history.ts";
-import { groupVersions, listFileUses } from "./files.ts";
+import { listFileUses } from "./files.ts";
 
 /** Warns if a deploy brings back content that a rotation has replaced, because that content may be leaked or revoked. */
 export function listRevertedSecrets(objects: Draft, stack: string, specs: readonly ServiceSpec[]): readonly string[] {

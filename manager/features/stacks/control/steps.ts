@@ -3,9 +3,8 @@ import { precondition } from "../../../../base/error.ts";
 import type { ServiceId } from "../../../../base/id.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
-import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
-import type { DeployStep } from "../../../../model/stack/order.ts";
+import { type DeployStep, toStoppedSpec } from "../../../../model/stack/order.ts";
 import { listUnusedReservations } from "../../../../model/stack/route-reservations.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -36,9 +35,7 @@ export function applyStep(draft: Draft, step: DeployStep, input: StepInput): rea
     if (requested !== undefined) return writeService(draft, service, requested, input);
     if (service === undefined) return [];
     if (step.kind === "remove") return remove(service.id);
-    const EndpointSpec = omit(service.spec.EndpointSpec ?? {}, ["Ports"]);
-    const spec = { ...withStoppedLabel(service.spec, true), EndpointSpec };
-    return executeAs(draft, { ...toUpdate(service), spec }, input).warnings;
+    return executeAs(draft, { ...toUpdate(service), spec: toStoppedSpec(service.spec) }, input).warnings;
   });
 }
 

@@ -1,9 +1,9 @@
-import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { notImplemented } from "../../../../base/error.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
 import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
+import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";

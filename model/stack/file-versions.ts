@@ -1,0 +1,33 @@
+import type { SecretOrConfigSpec } from "../service/secret.ts";
+import type { NamedLabels } from "./spec.ts";
+
+/* Secrets and configs are immutable, so a changed file is stored as a new version: NAME, NAME.2, NAME.3 and so on. */
+
+export const fileKinds = ["secret", "config"] as const;
+
+/** On every version except the first. The value is the name of the first version. */
+export const versionLabel = "skein.version-of";
+
+export function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
+  return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
+}
+
+function getVersionNumber({ Name, Labels }: NamedLabels): number {
+  const first = Labels[versionLabel];
+  return (first !== undefined && Number(Name.slice(first.length + 1))) || 1;
+}
+
+export function getNextVersionName(first: string, newest: NamedLabels | undefined): string {
+  return newest === undefined ? first : `${first}.${getVersionNumber(newest) + 1}`;
+}
+
+/** Groups secrets or configs by the name of their first version. Each group is sorted oldest first. */
+export function groupVersions<Row extends { readonly spec: NamedLabels }>(
+  rows: readonly Row[],
+): ReadonlyMap<string, readonly Row[]> {
+  const sorted = rows.toSorted((left, right) => getVersionNumber(left.spec) - getVersionNumber(right.spec));
+  return Map.groupBy(sorted, ({ spec }) => {
+    const first = spec.Labels[versionLabel];
+    return first !== undefined && spec.Name.startsWith(`${first}.`) ? first : spec.Name;
+  });
+}
