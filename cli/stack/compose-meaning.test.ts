@@ -222,6 +222,19 @@ test("warns if name or env_file keeps --env-file from selecting staging", async 
   expect([...cluster.world.state.services()].map(({ spec }) => spec.Name)).toEqual(["staging_db"]);
 });
 
+test("creates a renamed volume on the node to which the same deploy sends a later service", async () => {
+  cluster.play("nodes w1 w2");
+  for (const node of ["m1", "w1", "w2"]) for (const verb of ["store", "holds"]) cluster.play(`${verb} ${node}`);
+  for (const node of ["w1", "w2"]) {
+    const side = { image: "a", volumes: [`${node}:/a:ro`] };
+    const placement = { constraints: [`node.hostname == ${node}`] };
+    const db = { image: "a", volumes: [`${node}:/a`], depends_on: ["side"], deploy: { placement } };
+    await deploy({ services: { side, db }, volumes: { [node]: {} } });
+    const tasks = [...cluster.world.state.tasks()].filter(({ desiredState }) => desiredState === "running");
+    expect(tasks.map(({ nodeId }) => nodeId)).toEqual([node, node]);
+  }
+});
+
 test("exports tmpfs options", async () => {
   await deploy({ services: { db: { image: "a", tmpfs: "/run:size=1k,exec" } } });
   expect((await run("stack", "export", "shop")).stdout).toContain("/run:size=1024,exec");

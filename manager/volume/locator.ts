@@ -43,7 +43,7 @@ import { listVolumeGroupNodes } from "./volume-groups.ts";
 export type VolumeLocation =
   /**
    * No node has data for the volumes, so the task can run anywhere. The `preferred` nodes already have an empty volume
-   * of that name.
+   * of that name, or related volumes.
    */
   | { readonly kind: "anywhere"; readonly preferred: readonly NodeId[] }
   | { readonly kind: "node"; readonly nodeId: NodeId }
@@ -104,7 +104,7 @@ export class VolumeLocator {
     if (reportWait !== undefined) return reportWait;
     const exclusiveVolumes = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
     if (exclusiveVolumes.length > 0) return this.#locateExclusiveVolumes(exclusiveVolumes, slot);
-    if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes);
+    if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes, slot, lastNodeId);
     return this.#claimCopy(volumes, slot);
   }
 
@@ -211,7 +211,7 @@ export class VolumeLocator {
    * Handles volumes that have no data yet. If a task of another service is about to create one of these volumes, this
    * task is placed on the same node.
    */
-  #locateNewVolumes(volumes: readonly MountedVolume[]): VolumeLocation {
+  #locateNewVolumes(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
     const otherServices = sources
       .flatMap((source) => [...this.#view.servicesMounting(source)])
@@ -227,7 +227,11 @@ export class VolumeLocator {
     if (nodeId !== undefined) return { kind: "node", nodeId };
     const empty = volumes.flatMap(({ copies }) => copies.filter((copy) => this.#isUsable(copy)));
     const groupNodes = listVolumeGroupNodes(this.#view, this.#service);
-    return { kind: "anywhere", preferred: [...groupNodes, ...empty.map((copy) => copy.nodeId)] };
+    // Services receive a renamed volume one after another, and the next service may be unable to leave their node.
+    const isRenamed =
+      lastNodeId !== undefined && volumes.every(({ source }) => this.#getCopies(source, slot).length === 0);
+    const ownNodes = isRenamed ? [lastNodeId] : empty.map((copy) => copy.nodeId);
+    return { kind: "anywhere", preferred: [...groupNodes, ...ownNodes] };
   }
 
   /**

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import { createCluster } from "../features/standby/test/cluster.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 
 function setUp(options = "replicas=1") {
@@ -60,5 +61,23 @@ test.each(["volume=data:/data", "label=com.docker.stack.namespace=bank", "skein.
   "does not stop a service with %s",
   (options) => {
     expect(setUp(options).stopForMove).toThrow("stop that service first");
+  },
+);
+
+test.each(["replicas=1", "volume+=wal:/wal", "constraint=node.hostname==w1"])(
+  "keeps a sidecar with a database that has %s when the sidecar is the first to mount their renamed volume",
+  (option) => {
+    const scenario = new ScenarioRunner();
+    const history = [
+      "nodes w1; store m1; holds m1; store w1; holds w1 old wal",
+      `create db volume=old:/data ${option}; create web volume=old:/data:ro; work`,
+      `update web volume=new:/data:ro; work; update db volume=new:/data ${option}; work`,
+    ];
+    for (const line of history.join("; ").split("; ")) scenario.run(line);
+    const task = {
+      nodeId: "w1",
+      spec: { ContainerSpec: { Mounts: expect.arrayContaining([expect.objectContaining({ Source: "new" })]) } },
+    };
+    expect([...scenario.world.state.tasks()].filter(isLive)).toMatchObject([task, task]);
   },
 );

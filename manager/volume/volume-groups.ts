@@ -6,7 +6,7 @@ import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { listPendingSpecs } from "../../model/stack/stack.ts";
-import { isAssigned, isLive } from "../../model/task/task.ts";
+import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 
@@ -35,10 +35,15 @@ export function listVolumeGroupNodes(view: View, own: Service): readonly NodeId[
   }
   if (members.size < 2) return [];
   const withData = [...names].flatMap((name) => [...view.volumesNamed(name)]).filter(mayHoldLocalData);
+  // The deploy that renames a volume may also send a member to another node.
+  const mayStay = ({ nodeId, serviceName }: Task): boolean => {
+    const [node, next] = [nodeId && view.node(nodeId), members.get(serviceName)];
+    return node !== undefined && next !== undefined && satisfiesConstraints(getConstraints(next.TaskTemplate), node);
+  };
   const tasks = [...members.keys()]
     .flatMap((name) => view.serviceByName(name) ?? [])
     .flatMap((service) => (service.id === id ? [] : [...view.tasksOfService(service.id)]))
-    .filter((task) => isLive(task) && isAssigned(task));
+    .filter((task) => isLive(task) && isAssigned(task) && mayStay(task));
   const used = [withData, tasks].flatMap((items) => items.flatMap(({ nodeId }) => nodeId ?? []).sort());
   return used.length > 0 ? [...new Set(used)] : listCommonNodes(view, spec, [...members.values()]);
 }
