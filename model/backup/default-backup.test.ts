@@ -3,6 +3,7 @@ import { findDefaultBackup } from "./stored-backup.ts";
 
 test.each([
   [["wal", "data"], "renamed"],
+  [["wal", "data", "added"], "renamed"],
   [["data"], "db"],
 ])("with a newer backup of %j under an earlier name, selects the backup of %s", (names, expected) => {
   const backups = [

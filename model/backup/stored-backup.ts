@@ -201,8 +201,8 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
 }
 
 /**
- * Returns the service's newest backup. A backup under an earlier name counts too, unless its volumes differ from those
- * of the service's own backup, as they do for a removed service that only shared one of the volumes.
+ * Returns the service's newest backup. A backup under an earlier name counts too, unless it lacks a part
+ * of the service's own backup, as it does for a removed service that only shared one of the volumes.
  */
 export function findDefaultBackup(
   backups: readonly StoredBackup[],
@@ -212,7 +212,8 @@ export function findDefaultBackup(
 ): StoredBackup | undefined {
   const ownBackups = backups.filter((backup) => backup.service === service);
   const own = findNewestBackup(ownBackups, slot, now);
-  const getVolumes = ({ parts }: StoredBackup): string => `${parts.map(({ volume }) => volume).sort()}`;
-  const candidates = backups.filter((backup) => own === undefined || getVolumes(backup) === getVolumes(own));
+  const candidates = backups.filter(({ parts }) =>
+    (own?.parts ?? []).every(({ volume }) => parts.some((part) => part.volume === volume)),
+  );
   return findNewestBackup(candidates, slot, now);
 }

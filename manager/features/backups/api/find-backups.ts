@@ -1,10 +1,19 @@
+import type { Instant } from "../../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { BackupSummary } from "../../../../model/backup/api.ts";
 import type { RepositoryFile } from "../../../../model/backup/directory.ts";
 import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
 import { type BackupRun, getRunSubject } from "../../../../model/backup/run.ts";
-import { findBackups, getFilterTags, type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
+import {
+  findBackups,
+  findNewestBackup,
+  getFilterTags,
+  isInFuture,
+  listBackedUpVolumes,
+  type StoredBackup,
+  toTagValue,
+} from "../../../../model/backup/stored-backup.ts";
 import {
   type BackupTarget,
   getMissingBackupAdvice,
@@ -16,6 +25,7 @@ import { isSafeRepositoryName } from "../../../../model/labels/features/backups.
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { isLive } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
@@ -33,6 +43,8 @@ export interface BackupListing extends Omit<RepositoryContent, "snapshots"> {
   readonly backups: readonly StoredBackup[];
   /** The services that have backups in the repository, but no longer exist. */
   readonly removedServices: readonly string[];
+  /** The backups and dumps of the service's volumes that removed or stopped services have made. Newest first. */
+  readonly related?: readonly StoredBackup[];
 }
 
 interface BackupQuery {
@@ -78,7 +90,33 @@ export async function listServiceBackups(
     .flatMap((other) => findBackups(snapshots, other))
     .filter(({ parts }) => parts.some(({ volume }) => volume !== undefined && volumes.includes(volume)));
   const backups = [...findBackups(snapshots, name), ...inherited].sort((left, right) => right.time - left.time);
-  return { target, repository, backups, removedServices, ...nodes };
+  const related = listServiceNames(snapshots)
+    .filter((other) => other !== name && !hasLiveTasks(view, other))
+    .flatMap((other) => findBackups(snapshots, other))
+    .filter((backup) => listBackedUpVolumes(backup).some((volume) => volumes.includes(volume)))
+    .sort((left, right) => right.time - left.time);
+  return { target, repository, backups, removedServices, related, ...nodes };
+}
+
+function hasLiveTasks(view: View, name: string): boolean {
+  const service = view.serviceByName(name);
+  return service !== undefined && [...view.tasksOfService(service.id)].some(isLive);
+}
+
+/**
+ * Returns a warning if the volumes have a newer backup than the default. Only the user can decide whether that backup is
+ * from an earlier name of the service, or from another application that shared a volume.
+ */
+export function describeNewerBackup(
+  { related = [] }: BackupListing,
+  selected: StoredBackup,
+  now: Instant,
+): readonly string[] {
+  const newest = findNewestBackup(related, selected.slot, now);
+  if (newest === undefined || newest.time <= selected.time || isInFuture(newest.time, now)) return [];
+  return [
+    `service ${newest.service} made a newer backup of volume ${listBackedUpVolumes(newest).join(", ")} at ${new Date(newest.time).toISOString()}: to use that backup instead, add "--from ${newest.service} --backup ${newest.id}"`,
+  ];
 }
 
 /**

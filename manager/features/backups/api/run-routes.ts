@@ -42,6 +42,7 @@ import { describeFailedVerification } from "../verification.ts";
 import {
   type BackupListing,
   describeMissingBackup,
+  describeNewerBackup,
   hasService,
   listBackupRuns,
   listHolders,
@@ -127,6 +128,7 @@ export async function handleRestore(
   const Warnings = [
     ...result.warnings,
     ...describeRisks(manager, replica, backup),
+    ...(request.Backup === undefined ? describeNewerBackup(listing, backup, now) : []),
     ...describeFailedVerification(view, replica, backup, listing.backups),
     ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover"

@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { serviceSpec } from "../../../plan/scenario/spec.ts";
+import { minuteMs, Simulation } from "../control/test/simulation.ts";
+import { handleRestore } from "./run-routes.ts";
+
+test.each([
+  ["a dump", ["skein.backup.command=dump", "skein.backup.restore-command=load"], "removeService"],
+  ["a backup of fewer volumes", [], "removeService"],
+  ["the backup of a stopped service", ["volume+=wal:/wal"], "stopService"],
+])("warns before a restore if %s under another name is newer", async (_, options, kind) => {
+  const cluster = new Simulation().deploy();
+  const own = cluster.backUp();
+  cluster.wait(minuteMs);
+  const spec = serviceSpec("renamed", ["volume=data:/data", "skein.backup.to=offsite", ...options]);
+  const { id } = cluster.run({ kind: "createService", spec });
+  const newer = cluster.settle().run({ kind: "backUpService", id }).id;
+  cluster.settle().run({ kind, id, stopped: true });
+  cluster.settle();
+  const plan = async (request: object): Promise<string> => {
+    const manager = {
+      view: () => cluster.state,
+      now: () => cluster.leader.now,
+      managerStates: () => new Map([["m1", {}]]),
+      queryClientOf: () => ({ supports: () => true }),
+      getComponent: () => ({ list: () => cluster.target.snapshots }),
+    };
+    const body = Buffer.from(JSON.stringify({ DryRun: true, ...request }));
+    const call = {
+      params: { id: "db" },
+      body,
+      headers: { "content-type": "application/json" },
+      caller: { role: "admin" },
+    };
+    return String((await handleRestore("restore", manager, call)).body);
+  };
+  expect(await plan({})).toContain(`--from renamed --backup ${newer}`);
+  expect(await plan({ Backup: own })).not.toContain("--from");
+});
