@@ -77,8 +77,9 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "report":
       return withReport(copy, event);
     case "delete": {
-      // Until the node has stored the choice, a report without the volume may be from before the volume was installed.
-      const settled = copy.mark?.at === copy.decidedAt ? omit(copy, ["isChosen"]) : copy;
+      // Until the node has reported an installed volume, a report without the volume may be from before the installation.
+      const wasReported = copy.directoryId !== undefined || copy.mark?.at === copy.decidedAt;
+      const settled = wasReported ? omit(copy, ["isChosen"]) : copy;
       return { ...omit(reinstate(settled), ["mark", "isUnmounted"]), isDeleted: true };
     }
     case "blank-disk":

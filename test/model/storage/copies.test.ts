@@ -60,6 +60,10 @@ test.each([
     "a copy is deleted while the task of an abandoned copy remains",
     `kill m1; copy forget m1; work; ${stop}; delete w1; work; copy refill`,
   ],
+  [
+    "a copy is deleted before its node has stored the choice, and is refilled",
+    `${stop}; copy use m1; delete m1; work; copy refill; work`,
+  ],
   ["a user selects the copy right after abandoning it", "kill m1; copy forget m1; copy use m1"],
 ])("starts no task on the wrong data when %s", async (_, events) => {
   const history = `admin create shop_db volume=shop_data:/data; work; join w1; work; ${events}; admin start shop_db`;

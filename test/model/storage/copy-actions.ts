@@ -81,10 +81,9 @@ export class CopyActions {
 
   /** Copies some files into a deleted volume. They become the latest data only once the admin selects them. */
   #refill(): void {
-    for (const { nodeId, isDeleted, isChosen } of this.#world.state.volumesNamed(name)) {
+    for (const { nodeId, isDeleted } of this.#world.state.volumesNamed(name)) {
       const disk = this.#disks.get(nodeId);
-      // If the volume was deleted before its node had stored the choice, a refill looks like a late report of a move.
-      if (disk === undefined || isDeleted !== true || isChosen === true) continue;
+      if (disk === undefined || isDeleted !== true) continue;
       disk.recreate(name);
       this.#data.renumber(disk, name);
     }
