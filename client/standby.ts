@@ -53,7 +53,9 @@ export function describeFailover(status: StandbyStatus): string {
   const replica = `${ServiceName}.${Slot}`;
   if (Target === undefined || Copy === undefined) return `${replica} cannot fail over: ${describeStandby(status)}`;
   if (status.Obstacle !== undefined) return `${replica} cannot fail over: ${status.Obstacle}`;
-  if (!IsSourceLost) return `${replica} moves from ${Source.Hostname} to ${Target.Hostname}. No data is lost.`;
+  const warning = status.OmittedData === undefined ? "" : ` Warning: ${status.OmittedData}.`;
+  if (!IsSourceLost)
+    return `${replica} moves from ${Source.Hostname} to ${Target.Hostname}.${warning || " No data is lost."}`;
   const copy = `The standby copy on ${Target.Hostname} is from ${Copy.CapturedAt} (${formatAge(Copy.AgeSeconds * 1_000)} old)`;
   const restore =
     Copy.MissedRestoreAt === undefined
@@ -62,7 +64,7 @@ export function describeFailover(status: StandbyStatus): string {
   const caution = status.IsVolumeMissing
     ? "If the volume's disk is only unmounted, mounting it loses nothing."
     : `If ${formatSource(status)} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;
-  return `The data of ${replica} on ${formatSource(status)} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}`;
+  return `The data of ${replica} on ${formatSource(status)} is unavailable. ${copy}, and later writes will be lost.${restore} ${caution}${warning}`;
 }
 
 /** Accepts a loss of data only if `status`, which the user has seen, announced that loss. */

@@ -3,6 +3,7 @@ import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
 import type { Standby } from "../../model/volume/standby.ts";
 
 /* The only module that writes standby rows. See docs/internals/volumes.md for the transitions. */
@@ -23,6 +24,7 @@ export interface RefreshResult {
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
   readonly directoryTimes?: readonly number[];
+  readonly directoryIds?: readonly string[];
   readonly error?: string;
   readonly taskError?: string;
 }
@@ -31,7 +33,7 @@ export interface RefreshResult {
 export type StandbyResult =
   | ({ readonly kind: "refreshed"; readonly targetFailures: number } & RefreshResult)
   | { readonly kind: "taskChecked"; readonly taskError?: string; readonly isTargetFailure: boolean }
-  | { readonly kind: "emptied"; readonly names: readonly string[] }
+  | EmptiedEvent
   | { readonly kind: "reverted"; readonly hasCopy: boolean }
   /** `capturedAt` is the standby's capture time from before the check. */
   | { readonly kind: "checked"; readonly hasCopy: boolean; readonly capturedAt: Instant }
@@ -70,7 +72,7 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
     case "retire":
       return { ...standby, retiredAt: now };
     case "emptied":
-      return { ...standby, retiredAt: now, emptiedVolumes: event.names };
+      return { ...withEmptiedVolumes(standby, event), retiredAt: now };
     case "discard":
       return omit(standby, ["capturedAt"]);
     case "install":
@@ -93,6 +95,12 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
     case "refreshed":
       return standby.retiredAt === undefined ? withRefresh(standby, event, now) : standby;
   }
+}
+
+function withEmptiedVolumes(standby: Standby, { names, wipedNames = [] }: EmptiedEvent): Standby {
+  const wipedVolumes = [...(standby.wipedVolumes ?? []), ...wipedNames];
+  const emptiedVolumes = [...new Set([...(standby.emptiedVolumes ?? []), ...names])];
+  return { ...standby, emptiedVolumes, ...(wipedVolumes.length > 0 && { wipedVolumes }) };
 }
 
 function withReport(standby: Standby, { to, capturedAt }: StandbyEvent & { kind: "report" }): Standby {

@@ -126,6 +126,8 @@ export interface StandbyStatus {
   readonly Error?: string;
   /** The reason why a failover to `Copy` would be rejected now. */
   readonly Obstacle?: string;
+  /** Set after a volume has lost its files. Describes the data that a failover leaves out, and the copy that has it. */
+  readonly OmittedData?: string;
   /** Describes the old copy with the writes that the last failover lost, once its node has returned. */
   readonly LostWrites?: string;
   /** The copies of lost or unknown data, which a failover uses only if a user selects them. `Volume` is a Docker volume. */

@@ -1,3 +1,4 @@
+import type { InspectedVolume } from "../volume/emptied-volumes.ts";
 import type { RemovalOutcome } from "../volume/move.ts";
 import {
   initialMoveProgress,
@@ -6,15 +7,21 @@ import {
   type SourceReport,
 } from "../volume/move-protocol.ts";
 import { outsideDataList } from "./outside-data.ts";
-import { choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import { boundedString, choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
+export const inspectedVolumeFields = {
+  labels,
+  diskBytes: count,
+  isEmpty: flag,
+  directoryId: boundedString(255),
+  firstCreatedAt: count,
+  lastCreatedAt: count,
+} as const;
+
 export function parseSourceReport(json: unknown): SourceReport {
-  const volume = objectSchema<SourceReport["volumes"][number]>(
-    { labels, diskBytes: count, isEmpty: flag },
-    { defaults: { labels: {}, diskBytes: 0 } },
-  );
+  const volume = objectSchema<InspectedVolume>(inspectedVolumeFields, { defaults: { labels: {}, diskBytes: 0 } });
   const defaults = { volumes: [], remappedRoot: "" };
   return readDocument(objectSchema<SourceReport>({ volumes: list(volume), remappedRoot: text }, { defaults }), json);
 }

@@ -5,7 +5,8 @@ import type {
   StorageReport,
   StoredCopy,
 } from "../volume/standby-protocol.ts";
-import { boundedString, count, flag, keepZero, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import { inspectedVolumeFields } from "./move-message.ts";
+import { boundedString, count, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 import { name as volumeName } from "./volume-message.ts";
 
 /* These functions validate the responses of nodes about standby copies. They throw BAD_REQUEST. */
@@ -13,10 +14,9 @@ import { name as volumeName } from "./volume-message.ts";
 const captureId = boundedString(64);
 
 export function parseStageReport(json: unknown): StageReport {
-  const volume = objectSchema<StageReport["volumes"][number]>(
-    { labels, diskBytes: count, isEmpty: flag, firstCreatedAt: count, lastCreatedAt: count },
-    { defaults: { labels: {}, diskBytes: 0, isEmpty: false } },
-  );
+  const volume = objectSchema<StageReport["volumes"][number]>(inspectedVolumeFields, {
+    defaults: { labels: {}, diskBytes: 0, isEmpty: false },
+  });
   const fields = { volumes: list(volume), remappedRoot: text, unchangedSince: captureId };
   const defaults = { volumes: [], remappedRoot: "", unchangedSince: "" };
   return readDocument(objectSchema<StageReport>(fields, { defaults }), json);

@@ -1,10 +1,23 @@
 import type { Instant } from "../../base/clock.ts";
+import { movedByLabel, type SourceReport } from "./move-protocol.ts";
 import { lastCopyRetentionMs, type Standby } from "./standby.ts";
 
 /*
  * A wiped data volume looks the same as a spool whose last job is done. Refreshes and moves therefore continue when one
  * of several volumes becomes empty, but the standby copy that has the volume's files is kept.
  */
+
+/** The signs by which the leader recognizes a wiped volume that has files again. Absent if unknown. */
+export interface VolumeOrigin {
+  /** See `ReportedVolume`. */
+  readonly directoryId?: string;
+  /** The earliest and the latest creation time of the top-level directories, on the node's clock. */
+  readonly firstCreatedAt?: number;
+  readonly lastCreatedAt?: number;
+}
+
+/** A volume as its node describes it at the start of a refresh or a move. */
+export type InspectedVolume = SourceReport["volumes"][number] & VolumeOrigin;
 
 /** Whether the files at this container path, such as sockets, last only as long as a process. */
 export function isRuntimeDirectory(path: string): boolean {
@@ -24,4 +37,43 @@ export function listProtectedVolumes(
   return mounts
     .filter(({ name, path }) => filledVolumes.includes(name) && !isRuntimeDirectory(path) && !isSpool(name))
     .map(({ name }) => name);
+}
+
+/** See `emptiedVolumes` and `wipedVolumes` in `Standby`. */
+export interface EmptiedEvent {
+  readonly kind: "emptied";
+  readonly names: readonly string[];
+  readonly wipedNames?: readonly string[];
+}
+
+interface InspectedSource {
+  readonly mounts: readonly { readonly name: string; readonly path: string }[];
+  readonly isDatabasePath: (path: string) => boolean;
+  readonly names: readonly string[];
+  /** In the same order as `names`. */
+  readonly volumes: readonly InspectedVolume[];
+}
+
+/** Returns the event that keeps the standby's copy, if its source has lost a volume's files since the capture. */
+export function detectLostFiles(standby: Standby, source: InspectedSource, now: Instant): EmptiedEvent | undefined {
+  const { mounts, isDatabasePath } = source;
+  const lost = listProtectedVolumes(standby, mounts, now).flatMap((name) => {
+    const volume = source.volumes[source.names.indexOf(name)];
+    if (volume === undefined || standby.emptiedVolumes?.includes(name)) return [];
+    const isDatabase = mounts.some((mount) => mount.name === name && isDatabasePath(mount.path));
+    const isNew = hasStartedOver(standby, name, volume, isDatabase);
+    return isNew || volume.isEmpty === true ? [{ name, isWiped: isNew || isDatabase }] : [];
+  });
+  if (lost.length === 0) return undefined;
+  const wipedNames = lost.filter(({ isWiped }) => isWiped).map(({ name }) => name);
+  return { kind: "emptied", names: lost.map(({ name }) => name), wipedNames };
+}
+
+/** The task can fill a wiped volume again before any refresh has found the volume empty. */
+function hasStartedOver(standby: Standby, name: string, volume: InspectedVolume, isDatabase: boolean): boolean {
+  const index = standby.volumes.indexOf(name);
+  const [id = "", lastCreatedAt = 0] = [standby.directoryIds?.[index], standby.directoryTimes?.[index]];
+  // A move back to the source also creates the volume again, but with its files.
+  if (id !== "" && (volume.directoryId ?? id) !== id) return !(movedByLabel in volume.labels);
+  return isDatabase && lastCreatedAt > 0 && (volume.firstCreatedAt ?? 0) > lastCreatedAt;
 }

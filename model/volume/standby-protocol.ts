@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
-import type { Labels } from "../cluster/meta.ts";
 import type { TaskItem } from "../task/assignment.ts";
+import type { InspectedVolume } from "./emptied-volumes.ts";
 import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
 
 /*
@@ -58,14 +58,7 @@ export type StandbyOperation = StandbyStep & { readonly id: string; readonly nam
 
 export interface StageReport {
   /** One entry for each volume, in the same order as `names`. */
-  readonly volumes: readonly {
-    readonly labels: Labels;
-    readonly diskBytes: number;
-    readonly isEmpty: boolean;
-    /** The earliest and the latest creation time of the top-level directories, on the node's clock. Absent if unknown. */
-    readonly firstCreatedAt?: number;
-    readonly lastCreatedAt?: number;
-  }[];
+  readonly volumes: readonly (InspectedVolume & { readonly isEmpty: boolean })[];
   /** See `SourceReport`. */
   readonly remappedRoot: string;
   /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */

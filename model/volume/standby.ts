@@ -30,8 +30,12 @@ export interface Standby {
   readonly filledVolumes?: readonly string[];
   /** For each volume, `lastCreatedAt` of the `StageReport` that belongs to the copy, or 0. */
   readonly directoryTimes?: readonly number[];
+  /** For each volume, `directoryId` of the same report, or an empty string. */
+  readonly directoryIds?: readonly string[];
   /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
   readonly emptiedVolumes?: readonly string[];
+  /** The `emptiedVolumes` that no application empties in normal use: recreated volumes, and a database's files. */
+  readonly wipedVolumes?: readonly string[];
   /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */
   readonly emptyAt?: Readonly<Record<string, Instant>>;
   /** The start of the last refresh, whether or not it succeeded. */

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
+import { describeFailover } from "../../../client/standby.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
 import { findProblems } from "../../api/overview/problem.ts";
@@ -236,3 +237,28 @@ test("raises an alert for a wiped volume until its kept copy is removed", () => 
   cluster.run({ kind: "removeStandbyCopy", id });
   expect(listAlerts()).toEqual([]);
 });
+
+test.each([
+  { state: "was wiped", wipedNames: ["data"], filledVolumes: ["wal"], usesKept: true },
+  { state: "was wiped and has new files", wipedNames: ["data"], filledVolumes: ["data", "wal"], usesKept: false },
+  { state: "may be a spool", wipedNames: [], filledVolumes: ["wal"], usesKept: false },
+])(
+  "selects a copy for a failover and names the other copy when a volume $state",
+  ({ wipedNames, filledVolumes, usesKept }) => {
+    const { cluster, id } = setUp();
+    cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "emptied", names: ["data"], wipedNames } });
+    cluster.wait(minuteMs);
+    cluster.refresh({ capturedAt: cluster.leader.now, filledVolumes });
+    const describe = () => describeFailover(describeStandbys(cluster.state, cluster.service, cluster.leader.now)[0]);
+    expect(describe()).toMatch(new RegExp(`to w2. Warning: volume data .* --copy ${id}"`));
+    cluster.setStatus("w1", "down");
+    const [used, other] = usesKept ? [id, cluster.active().id] : [cluster.active().id, id];
+    const alert = findProblems(cluster.state, cluster.leader.now).find((each) => each.id.startsWith("failover/"));
+    for (const text of [describe(), alert?.cause]) expect(text).toContain(`--copy ${other}"`);
+    cluster.start(used);
+    cluster.end(used);
+    cluster.plan();
+    expect(cluster.service.failover?.state).toBe("completed");
+    expect(isKeptCopy(cluster.state, cluster.state.standby(other))).toBe(true);
+  },
+);

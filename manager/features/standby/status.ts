@@ -22,6 +22,7 @@ import {
   listSelectableCopies,
   type Source,
 } from "./replica.ts";
+import { describeOmittedData } from "./wiped-volumes.ts";
 
 /** Over time, pauses take at most 2% of the time. */
 const intervalPerPause = 50;
@@ -132,13 +133,14 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
         view.node(source.from)?.status.state === "down"
           ? `; if ${getNodeName(view, source.from)} is still powered on, the task may be accepting writes that a failover would also lose, so repair the node instead`
           : "";
+      const omitted = describeOmittedData(view, service, { source, standby: copy });
       return [
         {
           id: `failover/${id}/${source.slot}`,
           level: "error",
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
-          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${caution}${formatRestoreNote(copy)}${isBlocked ? `; ${error}` : ""}`,
+          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${caution}${formatRestoreNote(copy)}${omitted ? `; ${omitted}` : ""}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt ?? copy.capturedAt,
           command: `skein service failover ${spec.Name}${slotFlag}`,
         },

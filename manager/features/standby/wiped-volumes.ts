@@ -1,28 +1,56 @@
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
-import { lastCopyRetentionMs } from "../../../model/volume/standby.ts";
-import { listVolumes } from "../../operations/replica.ts";
+import { type CompleteStandby, lastCopyRetentionMs, type Standby } from "../../../model/volume/standby.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
-import { getNodeName } from "./replica.ts";
+import {
+  type FailoverPlan,
+  getNodeName,
+  isSourceLost,
+  listFailoverCopies,
+  listLostVolumes,
+  listSelectableCopies,
+} from "./replica.ts";
 
-/** Volumes at these paths are expected to become empty. */
-const spoolPath = /spool|queue|cache|te?mp\b/i;
+/** Names the data that a failover to the default copy leaves out after a wipe, and the copy that has that data. */
+export function describeOmittedData(
+  view: View,
+  service: Service,
+  { source, standby }: FailoverPlan,
+): string | undefined {
+  const listNames = (copy: Standby): string => listLostVolumes(view, service, copy).join(", ");
+  const offer = (copy: CompleteStandby): string =>
+    `to use the copy from ${new Date(copy.capturedAt).toISOString()} instead, run "${formatSwitch(service, copy)}"`;
+  const [newest = standby] = listFailoverCopies(view, service, source);
+  if (newest.id !== standby.id)
+    return `volume ${listNames(standby)} was wiped, so the failover uses the last copy with its files, and all volumes return to that time: ${offer(newest)}`;
+  // With an available source, the failover moves the current files.
+  const kept = listSelectableCopies(view, service, source).find(
+    (copy) =>
+      copy.serviceId === service.id &&
+      listNames(copy) !== "" &&
+      (copy.id !== standby.id || !isSourceLost(view, source)),
+  );
+  return (
+    kept &&
+    `volume ${listNames(kept)} has lost its earlier files, and the failover does not bring them back: ${offer(kept)}`
+  );
+}
+
+function formatSwitch(service: Service, { id, slot }: Standby): string {
+  return `skein service failover ${service.spec.Name}${formatSlotFlag(service, slot)} --copy ${id}`;
+}
 
 /** Reports each kept copy that has the files of a volume that may have been wiped by mistake. */
 export function findWipedVolumeProblems(view: View, service: Service): readonly Problem[] {
   const { id, spec } = service;
   return [...view.standbys()].flatMap((standby): Problem[] => {
-    const { emptiedVolumes, slot, from, to, retiredAt = 0 } = standby;
-    if (standby.serviceId !== id || emptiedVolumes === undefined || to === undefined) return [];
-    if (getStandbyState(standby) !== "retired" || standby.restoredAt !== undefined || view.node(to) === undefined)
-      return [];
-    const names = listVolumes(view, { service: getServingService(service), slot }, from)
-      .filter(({ name, path }) => emptiedVolumes.includes(name) && !spoolPath.test(path))
-      .map(({ name }) => name);
+    const { to, retiredAt = 0 } = standby;
+    if (standby.serviceId !== id || to === undefined) return [];
+    if (getStandbyState(standby) !== "retired" || view.node(to) === undefined) return [];
+    const names = listLostVolumes(view, service, standby);
     if (names.length === 0) return [];
     const hostname = getNodeName(view, to);
     return [
@@ -33,7 +61,7 @@ export function findWipedVolumeProblems(view: View, service: Service): readonly 
         title: `Volume ${names.join(", ")} of ${spec.Name} has lost all of its files`,
         cause: `${hostname} keeps the previous standby copy until ${new Date(retiredAt + lastCopyRetentionMs).toISOString()}: if the files are not needed, run "skein volume rm ${getStorageName(standby.id)} --node ${hostname}"`,
         since: retiredAt,
-        command: `skein service failover ${spec.Name}${formatSlotFlag(service, slot)} --copy ${standby.id}`,
+        command: formatSwitch(service, standby),
       },
     ];
   });

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { MoveSource } from "../../../worker/features/moves/source.ts";
 import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
@@ -66,6 +67,7 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     rmSync(file("spool"));
     expect(await refresh()).toEqual(["db_data", "uploads"]);
     expect(listKept()).toMatchObject([{ emptiedVolumes: ["spool"] }]);
+    expect(listKept()[0].wipedVolumes).toBeUndefined();
     await run(`volume rm skein-standby-${listKept()[0].id} --node w2`);
   });
 
@@ -95,11 +97,47 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     for (const name of ["base", "new"]) rmSync(world.path("w1", "pg_data", name), { recursive: true });
     mkdirSync(world.path("w1", "pg_data", "base"));
     await refresh();
-    expect(listKept()).toMatchObject([{ emptiedVolumes: ["pg_data"] }]);
+    expect(listKept()).toMatchObject([{ emptiedVolumes: ["pg_data"], wipedVolumes: ["pg_data"] }]);
     service = "db";
   });
 
+  /** Creates a service with a standby copy, and returns a function that recreates its volume with a new file. */
+  const createCopied = async (name: string): Promise<() => void> => {
+    service = name;
+    await world.createService(name, { "skein.standby": "1h" });
+    await until("the first copy", async () => (await untilAttempted()).capturedAt ?? Array.isArray(await refresh()));
+    return () => {
+      rmSync(world.path("w1", `${name}_data`, "base"), { recursive: true });
+      writeFileSync(file(`${name}_data`), "new");
+      for (const content of [undefined, "data"] as const)
+        world.node("w1").engine.volumeStore.set(`${name}_data`, content);
+    };
+  };
+
+  test("keeps the copy when a volume is recreated before the first refresh of a successor", async () => {
+    (await createCopied("wiki"))();
+    const { id } = await untilAttempted();
+    const event = { kind: "emptied", names: ["spool"] } as const;
+    await getLeader().submit({ kind: "noteStandby", standbyId: id, event }, AbortSignal.timeout(10_000));
+    await untilAttempted();
+    expect(listKept()).toMatchObject([{ id, wipedVolumes: ["wiki_data"] }]);
+  });
+
+  test.each(["before", "during"])("keeps the copy when a volume is recreated %s a move", async (name) => {
+    const recreate = await createCopied(name);
+    const { copy } = MoveSource.prototype;
+    if (name === "before") recreate();
+    else
+      vi.spyOn(MoveSource.prototype, "copy").mockImplementationOnce(function (this: MoveSource, ...args) {
+        recreate();
+        return copy.apply(this, args);
+      });
+    expect(await world.move(name, "w2")).toMatchObject({ State: "completed" });
+    expect(listKept()).toMatchObject([{ wipedVolumes: [`${name}_data`] }]);
+  });
+
   test("moves with the sidecar, and brings the wiped files back with the printed command", async () => {
+    service = "db";
     rmSync(file("uploads"));
     await run("service failover db");
     await world.untilRunningOn("web", "w2");

@@ -12,6 +12,7 @@ import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { ChannelOpener } from "../../io/session/channels.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { readVolumeOrigin } from "../../io/volumes/origin.ts";
 import { describeRemappedRoot, findChanges, sendChanges, settleVolume } from "../../io/volumes/transfer/pass.ts";
 import { requireRsync } from "../../io/volumes/transfer/rsync.ts";
 import { label } from "../../naming.ts";
@@ -46,7 +47,13 @@ export class MoveSource {
       const { directory, labels } = volume;
       await requireRsync(directory, signal);
       const listing = await listVolumeFiles(directory, { isLive: true, signal });
-      volumes.push({ labels, diskBytes: listing.diskBytes, isEmpty: (await inspectContent(volume)) !== "data" });
+      const origin = await readVolumeOrigin(this.#engine, name, directory);
+      volumes.push({
+        ...origin,
+        labels,
+        diskBytes: listing.diskBytes,
+        isEmpty: (await inspectContent(volume)) !== "data",
+      });
       bytes += listing.bytes;
     }
     this.progress = { ...this.progress, bytes };

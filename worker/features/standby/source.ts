@@ -1,7 +1,4 @@
-import { lstat, readdir } from "node:fs/promises";
-import { join } from "node:path";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
-import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import {
   type CaptureReport,
@@ -15,6 +12,7 @@ import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { readVolumeOrigin } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
 import { label } from "../../naming.ts";
@@ -64,13 +62,13 @@ export class StandbySource {
         directory,
         labels,
         scan,
-        times: await readDirectoryTimes(directory),
+        origin: await readVolumeOrigin(engine, name, directory),
         isEmpty: (await inspectContent(volume)) !== "data",
       });
     }
     const report = {
-      volumes: volumes.map(({ labels, scan, isEmpty, times }) => ({
-        ...times,
+      volumes: volumes.map(({ labels, scan, isEmpty, origin }) => ({
+        ...origin,
         labels,
         diskBytes: scan.listing.diskBytes,
         isEmpty,
@@ -219,16 +217,4 @@ export class StandbySource {
     }
     return { running: [...running], all: [...all].sort().join() };
   }
-}
-
-/** A database that has initialized itself again has only new directories. Files are often replaced, so they do not count. */
-async function readDirectoryTimes(directory: string): Promise<{ firstCreatedAt?: number; lastCreatedAt?: number }> {
-  const times: number[] = [];
-  for (const entry of await readdir(directory, { withFileTypes: true })) {
-    if (!entry.isDirectory() || entry.name === "lost+found") continue;
-    const stats = await ignoreMissingFile(lstat(join(directory, entry.name)));
-    if (stats !== undefined) times.push(Math.max(0, Math.floor(stats.birthtimeMs)));
-  }
-  times.sort((left, right) => left - right);
-  return { firstCreatedAt: times[0] ?? 0, lastCreatedAt: times.at(-1) ?? 0 };
 }

@@ -12,10 +12,10 @@ import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/no
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
-import { listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
+import { detectLostFiles } from "../../../../model/volume/emptied-volumes.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
-import { listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
+import { listCompleteStandbys } from "../../../../model/volume/standby.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
 import {
   getNodeName,
@@ -28,6 +28,7 @@ import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { listVolumes } from "../../../operations/replica.ts";
 import { formatSlotFlag } from "../../../volume/hints.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
+import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { findNodeProblem, listConfigs } from "./node-checks.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 
@@ -127,7 +128,8 @@ export class MoveRunner {
       await this.#checkNodes();
       const source = await this.#prepare();
       await this.#copyUntilConverged();
-      // Copying can take hours, during which the nodes and the service may change.
+      // Copying can take hours, during which the volumes, the nodes and the service may change.
+      await this.#protectStandbyFiles();
       await this.#checkNodes();
       if (this.#service.specVersion === specVersion && (await this.#requestStop())) return source;
     }
@@ -147,7 +149,7 @@ export class MoveRunner {
     this.#listingMs = this.#port.clock.monotonic() - startedAt;
     const configs = listConfigs(this.#service);
     const standbys = listCompleteStandbys(this.#port.view(), this.#serviceId, this.#move.slot);
-    if (returnOf === undefined) await this.#protectStandbyFiles(source, standbys);
+    if (returnOf === undefined) await this.#protectStandbyFiles(source);
     const standbyId = standbys.find((standby) => standby.to === to)?.id;
     for (const service of returnOf === undefined ? configs : configs.slice(0, 1))
       await this.#run(to, {
@@ -160,25 +162,24 @@ export class MoveRunner {
   }
 
   /** The standby copy is deleted after a move, so it must not be the only place that still has a volume's files. */
-  async #protectStandbyFiles(source: SourceReport, standbys: readonly Standby[]): Promise<void> {
+  async #protectStandbyFiles(recent?: SourceReport): Promise<void> {
     const { from, slot, volumes } = this.#move;
-    const standby = standbys.find((each) => each.from === from);
+    const standby = listCompleteStandbys(this.#port.view(), this.#serviceId, slot).find((each) => each.from === from);
     if (standby === undefined) return;
+    const source = recent ?? parseSourceReport(await this.#run(from, { kind: "inspect" }));
     const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
     const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
     if (lost !== undefined && emptyNames.length === volumes.length)
       throw new Error(
         `volume ${lost} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, run "skein service failover ${this.#service.spec.Name}${formatSlotFlag(this.#service, slot)} --copy ${standby.id}"; to discard them, remove the label skein.standby`,
       );
-    const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
-    const names = listProtectedVolumes(standby, mounts, this.#port.clock.now()).filter((name) =>
-      emptyNames.includes(name),
-    );
-    if (names.length > 0)
-      await this.#port.submit(
-        { kind: "noteStandby", standbyId: standby.id, event: { kind: "emptied", names } },
-        this.#signal,
-      );
+    const service = getServingService(this.#service);
+    const mounts = listVolumes(this.#port.view(), { service, slot }, from);
+    const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
+    const inspected = { mounts, isDatabasePath, names: volumes, volumes: source.volumes };
+    const event = detectLostFiles(standby, inspected, this.#port.clock.now());
+    if (event !== undefined)
+      await this.#port.submit({ kind: "noteStandby", standbyId: standby.id, event }, this.#signal);
   }
 
   async #copyUntilConverged(): Promise<void> {

@@ -13,11 +13,13 @@ import { findStartProblem } from "../failover.ts";
 import { describeLostWrites } from "../lost-writes.ts";
 import { type FailoverPlan, getNodeName, isSourceLost, listSelectableCopies, type Source } from "../replica.ts";
 import { getRefreshDelayMs, listReplicaStates, type ReplicaState } from "../status.ts";
+import { describeOmittedData } from "../wiped-volumes.ts";
 
 export function describeStandbys(view: View, service: Service, now: Instant): readonly StandbyStatus[] {
   return listReplicaStates(view, service).map((state) => {
     const obstacle = state.copy && findFailoverObstacle(view, service, state.source, state.copy);
-    return convertState(view, service, { ...state, obstacle }, now);
+    const omitted = state.copy && describeOmittedData(view, service, { source: state.source, standby: state.copy });
+    return { ...convertState(view, service, { ...state, obstacle }, now), ...(omitted && { OmittedData: omitted }) };
   });
 }
 

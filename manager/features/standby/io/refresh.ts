@@ -12,7 +12,7 @@ import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../.
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { isRuntimeDirectory, listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
+import { detectLostFiles, isRuntimeDirectory, listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
 import type { StageReport, StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
@@ -125,7 +125,8 @@ export class Refresh {
     this.#requireSource();
     await run(to, { kind: "publish", captureId, capturedAt, protectedNames });
     const directoryTimes = this.#standby.volumes.map((_, index) => source.volumes[index]?.lastCreatedAt ?? 0);
-    this.#result = { ...this.#result, capturedAt, filledVolumes, directoryTimes };
+    const directoryIds = this.#standby.volumes.map((_, index) => source.volumes[index]?.directoryId ?? "");
+    this.#result = { ...this.#result, capturedAt, filledVolumes, directoryTimes, directoryIds };
   }
 
   /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
@@ -134,27 +135,26 @@ export class Refresh {
     filledVolumes: readonly string[],
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    const { id: standbyId, slot, from } = this.#standby;
-    const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
+    const { id, serviceId, slot, from, volumes: names } = this.#standby;
+    const service = getServingService(this.#service);
+    const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    // A database can fill a wiped volume again between two refreshes.
-    const reinitialized = mounts.filter(({ name, path }) => {
-      const index = this.#standby.volumes.indexOf(name);
-      const before = this.#standby.directoryTimes?.[index] ?? 0;
-      const isNew = before > 0 && (source.volumes[index]?.firstCreatedAt ?? 0) > before;
-      return isNew && isDatabaseDirectory(getServingService(this.#service).spec, { Target: path });
-    });
-    const names = protectedNames.filter(
-      (name) => !filledVolumes.includes(name) || reinitialized.some((mount) => mount.name === name),
-    );
     const durable = mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
     const wiped = durable.find((name) => Object.hasOwn(this.#standby.emptyAt ?? {}, name));
     // A copy with nothing but sockets must not become the default for a failover.
     if (wiped !== undefined && !durable.some((name) => filledVolumes.includes(name)))
       throw new Error(`volume ${wiped} is now empty on the source, so the previous copy is kept`);
     // The target rejects a source without any files.
-    if (names.length === 0 || filledVolumes.length === 0) return protectedNames;
-    await this.#port.submit({ kind: "noteStandby", standbyId, event: { kind: "emptied", names } }, signal);
+    if (filledVolumes.length === 0) return protectedNames;
+    // A standby's first copy replaces the copy of its predecessor, which may be on another node.
+    const replaced = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.from === from);
+    const previous = this.#standby.capturedAt === undefined ? replaced : this.#standby;
+    const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
+    const inspected = { mounts, isDatabasePath, names, volumes: source.volumes };
+    const event = previous && detectLostFiles(previous, inspected, this.#port.clock.now());
+    if (previous === undefined || event === undefined) return protectedNames;
+    await this.#port.submit({ kind: "noteStandby", standbyId: previous.id, event }, signal);
+    if (previous.id !== id) return protectedNames;
     throw new Error("the standby is retired");
   }
 
