@@ -229,6 +229,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Select which node's copy of a volume to use",
         async () => (await import("./volume/select-copy.ts")).use,
       ),
+      export: entry(
+        "Export a node's copy of a volume as a tar archive",
+        async () => (await import("./volume/export.ts")).exportVolume,
+      ),
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
       revert: entry(
         "Return to the data from before a restore or failover",

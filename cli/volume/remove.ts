@@ -32,7 +32,7 @@ export const remove = command({
   next: "skein volume ls",
   flags: {
     "dry-run": dryRunFlag,
-    force: boolFlag("Remove the copy even if the current copy is unavailable", "f"),
+    force: boolFlag("Remove the last usable copy, and stopped or orphaned containers that mount the copy", "f"),
     node: stringFlag("Node that has the copy to remove (required)"),
     yes: yesFlag,
   },

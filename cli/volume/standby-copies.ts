@@ -1,6 +1,6 @@
 import { formatAge } from "../../base/duration.ts";
 import { describeStorageInUse, getStorageName } from "../../base/standby-storage.ts";
-import type { Api } from "../../client/api/api.ts";
+import type { Api, Query } from "../../client/api/api.ts";
 import { getIfSupported, listStandbys, requireRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { isOnNode } from "../../client/standby.ts";
@@ -55,8 +55,11 @@ function formatNames({ Volumes }: StandbyCopy): string {
   return Volumes.map(({ Name }) => Name).join(",");
 }
 
-export function fetchStandbyCopies(api: Api): Promise<readonly StandbyCopy[]> {
-  return requireRoute(api.get<readonly StandbyCopy[]>(path), "this cluster cannot select or remove standby copies");
+export function fetchStandbyCopies(api: Api, query: Query = {}): Promise<readonly StandbyCopy[]> {
+  return requireRoute(
+    api.get<readonly StandbyCopy[]>(path, query),
+    "this cluster cannot select or remove standby copies",
+  );
 }
 
 /** Returns the description of a kept copy, and the function that removes it. Throws for any other copy. */
@@ -65,7 +68,9 @@ export async function prepareCopyRemoval(
   id: string,
   { node }: { readonly node: string },
 ): Promise<{ readonly effects: readonly string[]; readonly run: () => Promise<unknown> }> {
-  const copy = (await fetchStandbyCopies(api)).find((each) => each.ID === id && isOnNode(each, node));
+  const copy = (await fetchStandbyCopies(api, { authorize: "true" })).find(
+    (each) => each.ID === id && isOnNode(each, node),
+  );
   if (copy === undefined) throw new CliError(escapeLine(`volume ${getStorageName(id)} on node ${node} not found`));
   if (copy.Kind !== "kept") throw new CliError(describeStorageInUse(id));
   return {

@@ -11,6 +11,7 @@ import {
 import { getVolumeStoreId } from "../../model/compat/nodes.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { isLeftover } from "../../model/operation/staging.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isLive } from "../../model/task/task.ts";
 import {
@@ -33,7 +34,9 @@ import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
  * causes no Raft entry.
  */
 export function storeInventory(draft: Draft, node: Node, inventory: VolumeInventory, now: Instant): void {
-  const { volumes, ...summary } = inventory;
+  const { volumes: named, staging = [], ...summary } = inventory;
+  const leftovers = staging.filter(({ name }) => isLeftover(draft, { name, nodeId: node.id }));
+  const volumes = [...named, ...leftovers];
   const previous = draft.volumeReport(node.id);
   const firstHostname = previous?.firstHostname ?? getHostname(node);
   const report = { id: node.id, meta: previous?.meta ?? newMeta(now), firstHostname, ...summary };

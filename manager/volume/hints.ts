@@ -87,7 +87,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   if (remaining.some(({ name }) => view.volume(volumeId(replacement.nodeId, name))?.content === "data"))
     return undefined;
   const subject = `volume ${remaining.map(({ name }) => name).join(", ")}`;
-  return `to keep all current data, copy ${subject} from ${remaining[0].hostname} to ${hostname}, then run "${formatUseCommand(remaining, hostname)}"`;
+  return `to keep all current data, copy ${subject} from ${remaining[0].hostname} to ${hostname}, then run "${formatUseCommand(remaining, hostname)}" (see "Copy a volume manually" in the volume guide)`;
 }
 
 /** Returns the advice for a copy that is in the way. */

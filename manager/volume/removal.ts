@@ -1,6 +1,7 @@
 import { precondition, SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { isLeftover, parseStagingName } from "../../model/operation/staging.ts";
 import {
   getCopyState,
   getReservation,
@@ -31,11 +32,13 @@ export function createRemovalError({ name, hostname }: Volume, cause: string): S
 function findRemovalProblem(view: View, copy: Volume, force: boolean): string | undefined {
   const { name, hostname, nodeId } = copy;
   const forget = `"skein volume forget ${name} --node ${hostname}"`;
-  if (getReservation(copy) !== undefined) return "it is reserved for a move or a failover: retry when that has ended";
+  const staging = copy.isStaging === true ? parseStagingName(name) : undefined;
+  if (getReservation(copy) !== undefined || (staging !== undefined && !isLeftover(view, copy)))
+    return "it is reserved for a move or a failover: retry when that has ended";
   if (copy.content === "remote") return "a volume plugin or a file server stores its data";
   if (isDetached(view, copy)) return `no node of the swarm has this copy: to drop its record, run ${forget}`;
-  const original = getRestoredVolume(name);
-  const isSpare = original !== undefined || (copy.content === "empty" && !isChosenCopy(copy));
+  const original = getRestoredVolume(name) ?? staging?.original;
+  const isSpare = (original ?? staging) !== undefined || (copy.content === "empty" && !isChosenCopy(copy));
   if (!isOutOfUse(copy) && !(isSpare && createUserLookup(view)(copy).length === 0))
     return `it is a current copy: if its data is no longer needed, first abandon it with ${forget}`;
   if (getAvailability(view, copy) !== "available") return "the node is not ready: retry when it is back";
@@ -49,7 +52,10 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
   if (force || copy.content === "empty") return undefined;
   const isUsable = (other: Volume): boolean =>
     getAvailability(view, other) === "available" && (getCopyState(other).kind === "current" || isChosenCopy(other));
-  const lost = [...view.volumesNamed(original ?? name)].find((other) => mayHoldLocalData(other) && !isUsable(other));
+  // The leftover of a move may be a copy of any volume.
+  const relatives =
+    staging !== undefined && original === undefined ? view.volumes() : view.volumesNamed(original ?? name);
+  const lost = [...relatives].find((other) => mayHoldLocalData(other) && !isUsable(other));
   return (
     lost &&
     `it may be the last usable copy, because the current copy on ${lost.hostname} is unavailable: recover the data first, or add --force`

@@ -82,6 +82,8 @@ export interface ReportedVolume {
   readonly mark?: VolumeMark;
   /** True if the volume is on a disk of its own, and that disk is not mounted. */
   readonly isUnmounted?: boolean;
+  /** True for a temporary volume of a move or a restore. */
+  readonly isStaging?: boolean;
   /** Changes when the volume is removed and created again, even if that happens between two reports. */
   readonly directoryId?: string;
 }
@@ -105,6 +107,8 @@ export interface VolumeInventory {
   readonly volumes: readonly ReportedVolume[];
   /** True if the list is incomplete because the engine has more than `maxVolumesPerNode` named volumes. */
   readonly isPartial?: boolean;
+  /** The staging volumes of moves and restores. The leader records only leftovers, and an older leader none. */
+  readonly staging?: readonly ReportedVolume[];
   /** The IDs of the standbys that have files on the node. */
   readonly standbyIds?: readonly string[];
   /** Set by the leader on an empty inventory that takes the place of a report that did not arrive in time. */
@@ -112,7 +116,7 @@ export interface VolumeInventory {
 }
 
 /** Records that a node has reported its volumes. */
-export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
+export interface VolumeReport extends Omit<VolumeInventory, "volumes" | "staging"> {
   readonly id: NodeId;
   readonly meta: Meta;
   /** True if the cluster state was restored or recovered with `--force-new-cluster`, and the node has not reported since then. */

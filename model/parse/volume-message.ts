@@ -39,6 +39,7 @@ const volume = objectSchema<ReportedVolume>(
     stack: name,
     mark,
     isUnmounted: flag,
+    isStaging: flag,
     directoryId: name,
   },
   { defaults: { name: "", content: "data" } },
@@ -49,6 +50,7 @@ const inventory = objectSchema<InventoryReply["inventory"]>(
   {
     storeId: name,
     volumes: list(volume, maxVolumesPerNode),
+    staging: list(volume, maxVolumesPerNode),
     isPartial: flag,
     standbyIds: list(name, maxStandbysPerNode),
   },

@@ -14,6 +14,8 @@ export const moveOperationChannel = "volume-move";
  * `DataRequest`.
  */
 export const moveDataChannel = "volume-data";
+/** Carries a tar archive of a volume to a manager. The request's body is the volume's name. */
+export const exportChannel = "volume-export";
 
 export type VolumesQuery = Omit<MoveOperationBase, "moveId">;
 
@@ -23,7 +25,7 @@ export interface OutsideDataReport {
   readonly data: readonly OutsideData[];
 }
 
-/** Volumes with this label are temporary, and nodes do not report them. */
+/** Volumes with this label are temporary, and nodes report them separately. */
 export const stagingLabel = "skein.staging";
 /** Label on a deleted volume that the engine has created again for a task's container. The value is the task's ID. */
 export const recreatedForLabel = "skein.recreated-for";

@@ -260,17 +260,13 @@ export const recipes: readonly Recipe[] = [
     after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
   },
   {
-    matches: /--volume db_data:/,
+    matches: /volume export db_data/,
     needsLab: true,
     before: [
       createVolumeWithData("w1", "db_data"),
       waitForCopies("db_data", 1),
       `${createService} --name db --mount src=db_data,dst=/data ${idleContainer}`,
       waitUntilRunning("db"),
-    ],
-    replace: [
-      [/^docker run .*:\/from .*/, "on w1 $&"],
-      [/^docker run .*:\/to .*/, "on w2 $&"],
     ],
     after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
   },

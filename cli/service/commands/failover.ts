@@ -46,7 +46,12 @@ export const failover = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const copyId = values.copy === undefined ? undefined : await resolveCopy(context, values.copy);
-    const query = { service: name, check: "true", ...(copyId !== undefined && { copy: copyId, slot: values.slot }) };
+    const query = {
+      service: name,
+      check: "true",
+      authorize: "true",
+      ...(copyId !== undefined && { copy: copyId, slot: values.slot }),
+    };
     const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", query);
     const selected = all.filter(({ Slot }) => values.slot === undefined || `${Slot}` === values.slot);
     const subject = values.slot === undefined ? `service ${name}` : `replica ${values.slot} of service ${name}`;
@@ -94,6 +99,9 @@ export const nodeFailover = command({
     const selected = matches.filter(({ Source }) => Source.NodeID === nodeId);
     await reportRemainingVolumes(context, nodeId, selected);
     if (selected.length === 0) throw new CliError(escapeLine(`no service on node ${name} has a standby copy`));
+    // The real command continues with the other services after a denial, but also fails in the end.
+    for (const { ServiceID } of values["dry-run"] === true ? selected : [])
+      await api.get("/skein/v1/standbys", { service: ServiceID, authorize: "true" });
     return await failOver(context, selected, values);
   },
 });

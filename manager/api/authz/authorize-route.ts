@@ -49,7 +49,7 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
  * cluster state, so an error can name a hidden object, such as the service that already publishes a port. An error that
  * names no hidden object is left unchanged, because rewriting it would reveal that hidden objects exist.
  */
-async function withRedactedErrors<Result>(
+export async function withRedactedErrors<Result>(
   caller: Caller,
   unrestrictedView: View,
   work: () => Promise<Result>,

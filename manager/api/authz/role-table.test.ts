@@ -41,6 +41,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/standby-copies
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
   deploy: `
+    POST /skein/v1/volumes/{}/revert  POST /skein/v1/volumes/{}/preview
     POST /auth                      GET /distribution/{}/json
     POST /services/create           POST /services/{}/update        DELETE /services/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
@@ -87,8 +88,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup
-    POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  POST /skein/v1/volumes/{}/preview  DELETE /skein/v1/volumes/{}
-    POST /skein/v1/nodes/{}/remove/preview  POST /skein/v1/volumes/{}/revert
+    POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  DELETE /skein/v1/volumes/{}
+    POST /skein/v1/nodes/{}/remove/preview  GET /skein/v1/volumes/{}/export
     DELETE /skein/v1/standby-copies/{}
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };

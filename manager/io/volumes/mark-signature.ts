@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import type { Volume, VolumeInventory } from "../../../model/cluster/volume.ts";
+import type { ReportedVolume, Volume, VolumeInventory } from "../../../model/cluster/volume.ts";
 import type { VolumeMark } from "../../../model/volume/mark.ts";
 import { getMarkKey } from "../../api/mark-key.ts";
 
@@ -16,15 +16,16 @@ export function signMark(view: View, copy: MarkedCopy, mark: VolumeMark): Volume
 
 /** Removes the signatures from a node's report, and sets `isUnverified` on every mark without a valid signature. */
 export function verifyMarks(view: View, inventory: VolumeInventory): VolumeInventory {
-  const volumes = inventory.volumes.map((volume) => {
+  const verify = (volume: ReportedVolume): ReportedVolume => {
     const { name, mark } = volume;
     if (mark === undefined) return volume;
     const expected = Buffer.from(computeSignature(view, { name, storeId: inventory.storeId }, mark));
     const actual = Buffer.from(mark.signature ?? "");
     const isValid = actual.length === expected.length && timingSafeEqual(actual, expected);
     return { ...volume, mark: { ...omit(mark, ["signature"]), ...(!isValid && { isUnverified: true }) } };
-  });
-  return { ...inventory, volumes };
+  };
+  const { volumes, staging } = inventory;
+  return { ...inventory, volumes: volumes.map(verify), ...(staging && { staging: staging.map(verify) }) };
 }
 
 function computeSignature(view: View, { name, storeId }: MarkedCopy, mark: VolumeMark): string {

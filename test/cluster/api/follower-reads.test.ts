@@ -83,6 +83,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/backups/runs/:id": () => ["/skein/v1/backups/runs/none"],
   "/skein/v1/backups/snapshots": () => [],
   "/skein/v1/volumes/:id": () => [],
+  "/skein/v1/volumes/:id/export": () => [],
   "/skein/v1/standbys": () => ["/skein/v1/standbys"],
   "/skein/v1/standby-copies": () => ["/skein/v1/standby-copies"],
   "/skein/v1/services/:id/failover": () => [],
@@ -130,6 +131,7 @@ const leaderOnly = [
   "/skein/v1/usage/tasks",
   "/skein/v1/volumes",
   "/skein/v1/volumes/:id",
+  "/skein/v1/volumes/:id/export",
   "/tasks/:id/logs",
 ];
 

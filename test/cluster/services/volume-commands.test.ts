@@ -1,8 +1,16 @@
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
 import { removeVolume } from "../../../worker/features/moves/remove-volume.ts";
+import { MoveTarget } from "../../../worker/features/moves/target.ts";
+import { label } from "../../../worker/naming.ts";
+import { taskWith } from "../../../worker/test/sample.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
@@ -16,9 +24,9 @@ const getStates = async () =>
     .sort();
 const failure = (text: string) => ({ exitCode: 1, stderr: expect.stringContaining(text) });
 
-async function addCopy(name: string): Promise<void> {
+async function addCopy(name: string, labels = {}): Promise<void> {
   const { engine } = world.node("w2");
-  await engine.createVolume(name, {});
+  await engine.createVolume(name, labels);
   engine.volumeStore.set(name, "data");
   await until("the report", async () => (await world.copies(name))["w2"]?.Content === "data");
 }
@@ -83,14 +91,18 @@ test("keeps a volume that was recreated or selected after the leader's check", a
 
 test("lists a refilled volume as unconfirmed, and protects the last usable copy", async () => {
   await cli("volume forget db_data --node w2");
+  const leftover = `skein-move-${"b".repeat(25)}-0123456789ab`;
+  await addCopy(leftover, { "skein.staging": "move" });
   for (const [content, state] of [
     [undefined, "deleted"],
     ["data", "unconfirmed"],
   ] as const) {
     world.node("w1").engine.volumeStore.set("db_data", content);
     await expect.poll(getStates).toEqual([`w1 ${state}`, "w2 abandoned"]);
-    expect(await cli("volume rm db_data --node w2")).toMatchObject(failure("last usable copy"));
+    for (const name of ["db_data", leftover])
+      expect(await cli(`volume rm ${name} --node w2`)).toMatchObject(failure("last usable copy"));
   }
+  await cli(`volume rm ${leftover} --node w2 --force`);
   expect((await cli("volume ls --no-size")).stdout).toMatch(/AGE\n.*db_data +w1 +unconfirmed +N\/A +db +\d+[sm]\n/s);
   expect((await cli("volume rm db_data --node w2 --force --dry-run")).stdout).toContain("delete the files");
   expect(existsSync(world.path("w2", "db_data"))).toBe(true);
@@ -124,6 +136,63 @@ test("reverts all volumes of a restore, also after an interruption, and keeps th
   expect(await cli(command)).toMatchObject({ exitCode: 0 });
   expect(read("db_data", "wal", "db_data.before-2r")).toEqual(["db_data.before-2", "wal.before-2", "db_data"]);
   expect((await cli("audit")).stdout).toContain("volume revert");
+});
+
+test.runIf(hasMountNamespaces)("exports a copy, and fails if a container can write to it", async () => {
+  const path = "/skein/v1/volumes/wal/export?node=w2";
+  const download = async () => buffer((await once(get({ socketPath: world.node("m1").socket, path }), "response"))[0]);
+  const content = "row\n".repeat(200_000);
+  writeFileSync(world.path("w2", "wal", "file"), content);
+  expect(execFileSync("tar", ["-xOf", "-", "./file"], { input: await download() }).toString()).toBe(content);
+  expect((await cli("audit")).stdout).toContain("volume export wal");
+  expect(await cli("volume export bound_data --node w1")).toMatchObject(failure("stop its service first"));
+  // An error after the first bytes must not look like the end of the archive.
+  const { engine } = world.node("w2");
+  const volume = await engine.volume("wal");
+  vi.spyOn(engine, "volume").mockResolvedValueOnce(volume).mockResolvedValueOnce(undefined);
+  await expect(download()).rejects.toThrow();
+});
+
+test.each([
+  [`skein-move-${"a".repeat(25)}-0123456789ab`, "exited", {}],
+  ["db_data.restore-0123456789ab", "running", { "skein.staging": "run" }],
+  ["wal.restore-0123456789ab", "running", { [label.managed]: "", [label.taskId]: "t", [label.nodeId]: "earlier" }],
+])("lists the leftover %s, and removes its %s container only with --force", async (name, state, labels) => {
+  const { engine } = world.node("w2");
+  await engine.createVolume(name, { "skein.staging": "run" });
+  const { spec } = taskWith("t", { Mounts: [{ Type: "volume", Source: name, Target: "/data" }] });
+  engine.images.add(spec.ContainerSpec.Image);
+  const id = await engine.create({ name: "orphan", labels, spec, networking: { attachments: [], dns: [] }, files: [] });
+  await engine.start(id);
+  await until("the leftover", async () => (await world.copies(name))["w2"]?.State === "abandoned");
+  const command = `volume rm ${name} --node w2`;
+  if (state === "exited") {
+    expect(await cli(`${command} --force`)).toMatchObject(failure("stop that container first"));
+    await engine.signal(id, "SIGKILL");
+  }
+  expect(await cli(command)).toMatchObject(failure("orphan mounts it: add --force"));
+  expect(await cli(`${command} --force`)).toMatchObject({ exitCode: 0 });
+  expect(await engine.volume(name)).toBeUndefined();
+});
+
+test.runIf(hasMountNamespaces)("does not list the staging volume of a move in progress", async () => {
+  await world.createService("moving");
+  const { promise, reject } = Promise.withResolvers<never>();
+  const install = vi.spyOn(MoveTarget.prototype, "install").mockReturnValueOnce(promise);
+  await world.startMove("moving", "w2");
+  await until("the copy", async () => install.mock.calls.length > 0);
+  await addCopy("reported-later");
+  expect((await cli("volume ls -q")).stdout).not.toContain("skein-move");
+  reject(new Error("crash"));
+  await world.untilMoveEnds("moving");
+});
+
+test("runs a one-off task on the empty copy that a manual copy fills", async () => {
+  await cli("service stop bound");
+  expect(await cli("volume use bound_data --node w2 --empty")).toMatchObject({ exitCode: 0 });
+  const id = (await cli("service run -d bound tar")).stdout.trim();
+  const nodeId = await until("the node", async () => (await world.request("GET", `/tasks/${id}`)).body.NodeID);
+  expect(nodeId).toBe(world.node("w2").node.state().nodeId);
 });
 
 test("previews the removal of a node with data, and prompts only at a terminal", async () => {

@@ -1,9 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { ServiceMove } from "../../../model/api/volume-responses.ts";
-import { docker, engine, eventually, lab, skein, skeinTry, splitLines } from "../harness/cluster.ts";
+import { docker, engine, environment, eventually, lab, root, skein, skeinTry, splitLines } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
 
@@ -113,6 +114,40 @@ test("keeps every acknowledged PostgreSQL transaction across a move and a drain"
   await writer.stop();
   await docker("m1", "service", "rm", "pg");
   await docker("m1", "node", "update", "--availability", "active", "w2");
+});
+
+test("exports the leftover of a move, loads it into a service on another node, and removes it", async () => {
+  const leftover = `skein-move-${"a".repeat(25)}-0123456789ab`;
+  await engine("w1", "volume", "create", "--label", "skein.staging=lost", leftover);
+  const fill = "echo precious >/in/file; chown 70:71 /in/file";
+  await engine(
+    "w1",
+    "run",
+    "-u",
+    "0",
+    "--network=none",
+    "-v",
+    `${leftover}:/in`,
+    "--entrypoint=sh",
+    databaseImage,
+    "-c",
+    fill,
+  );
+  await eventually("the leftover", async () => /skein-move-\S+ +w1 +abandoned/.test(await skein("m1", "volume", "ls")));
+  await create("manual", ["--stop-grace-period", "1s"], ["sleep", "1d"]);
+  await eventually("the volume", async () => (await skein("m1", "volume", "ls", "-q")).includes("manual"));
+  const script = `"$@" service stop manual
+    "$@" volume export ${leftover} --node w1 >${shared}/data.tar
+    "$@" volume use manual --node w2 --empty
+    "$@" service run -i -u 0 --entrypoint tar manual -C /data -xf - <${shared}/data.tar
+    "$@" service start manual`;
+  await run(["sh", "-ec", script, "sh", process.execPath, `${root}/cli/main.ts`], {
+    env: environment(lab.host("m1").skeinSocket),
+  });
+  const read = ["sh", "-c", "cat /data/file; stat -c %u:%g /data/file"];
+  expect(await engine("w2", "exec", await findContainer("w2", "manual"), ...read)).toBe("precious\n70:71");
+  await skein("m1", "volume", "rm", "--force", leftover, "--node", "w1");
+  await docker("m1", "service", "rm", "manual");
 });
 
 let [source, target] = ["w1", "w2"];

@@ -67,3 +67,9 @@ test("finds a volume with the directory ID that it reports", async () => {
   expect(directoryId).toBeDefined();
   expect(await store.find("data")).toEqual({ directoryId });
 });
+
+test("recognizes a staging volume by its label, because a user's volume may have a similar name", async () => {
+  const volume = { Name: "db.restore-202601011200", Driver: "local", Mountpoint: "/absent" };
+  const report = await readReport([volume, { ...volume, Labels: { "skein.staging": "run" } }]);
+  expect(report.map(({ isStaging }) => isStaging)).toEqual([undefined, true]);
+});

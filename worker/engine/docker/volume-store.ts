@@ -4,7 +4,6 @@ import { basename, dirname, join } from "node:path";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
-import { parseStorageName } from "../../../base/standby-storage.ts";
 import {
   isAnonymousVolumeName,
   type ReportedVolume,
@@ -149,10 +148,7 @@ export class DockerVolumeStore implements VolumeStore {
 
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
-    const namedVolumes = (Volumes ?? []).filter(
-      ({ Name, Labels }) =>
-        !isAnonymousVolumeName(Name) && (Labels?.[stagingLabel] === undefined || parseStorageName(Name) !== undefined),
-    );
+    const namedVolumes = (Volumes ?? []).filter(({ Name }) => !isAnonymousVolumeName(Name));
     this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getDataDirectory(toLocation(volume))]));
     return namedVolumes;
   }
@@ -278,7 +274,12 @@ export async function computeStoreId({
 function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content: VolumeContent): ReportedVolume {
   const stack = Labels?.[stackLabel];
   const isLocal = isLocalVolume(Driver, Options ?? {});
-  return { name: Name, content: isLocal ? content : "remote", ...(stack !== undefined && { stack }) };
+  return {
+    name: Name,
+    content: isLocal ? content : "remote",
+    ...(stack !== undefined && { stack }),
+    ...(Labels?.[stagingLabel] !== undefined && { isStaging: true }),
+  };
 }
 
 function toLocation({ Driver, Options, Mountpoint }: ListedVolume): VolumeLocation {

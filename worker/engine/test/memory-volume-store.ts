@@ -6,6 +6,7 @@ import type { VolumeStore } from "../engine.ts";
 
 /** An in-memory volume store for tests. */
 export class MemoryVolumeStore implements VolumeStore {
+  readonly stagingNames = new Set<string>();
   readonly #id = randomUUID();
   readonly #contents = new Map<string, VolumeContent>();
   readonly #marks = new Map<string, VolumeMark>();
@@ -33,7 +34,12 @@ export class MemoryVolumeStore implements VolumeStore {
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
     for (;;) {
       const { promise } = this.#changed;
-      yield [...this.#contents].map(([name, content]) => ({ name, content, ...this.#getMetadata(name) }));
+      yield [...this.#contents].map(([name, content]) => ({
+        name,
+        content,
+        ...this.#getMetadata(name),
+        ...(this.stagingNames.has(name) && { isStaging: true }),
+      }));
       await abortable(promise, signal);
     }
   }

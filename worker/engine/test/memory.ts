@@ -2,7 +2,6 @@ import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
-import { parseStorageName } from "../../../base/standby-storage.ts";
 import { isEngineImageName } from "../../../model/image/engine-name.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
@@ -405,7 +404,8 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     if (this.#volumes.has(name)) return;
     this.#addVolume(name, { driver: "local", options: {}, labels });
-    if (!(stagingLabel in labels) || parseStorageName(name) !== undefined) this.volumeStore.set(name, "empty");
+    if (stagingLabel in labels) this.volumeStore.stagingNames.add(name);
+    this.volumeStore.set(name, "empty");
   }
 
   #addVolume(name: string, volume: Pick<EngineVolume, "driver" | "options" | "labels">): void {

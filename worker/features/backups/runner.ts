@@ -129,7 +129,9 @@ export class BackupRunner {
   isRestoringVolume(volume: string): boolean {
     const { installs, undoneInstalls } = this.#store;
     const swaps = [...installs.values(), ...undoneInstalls.values()].flatMap((record) => record.swaps);
-    return swaps.some(({ current }) => basename(dirname(current)) === volume);
+    return swaps.some(({ current, staged, previous = current }) =>
+      [current, staged, previous].some((path) => basename(dirname(path)) === volume),
+    );
   }
 
   /** Sets the jobs that are assigned to this node, and cancels any running job that is no longer assigned. */

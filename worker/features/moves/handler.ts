@@ -7,6 +7,7 @@ import { volumeRevertQuery } from "../../../model/parse/volume-revert.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import {
   type DataRequest,
+  exportChannel,
   initialMoveProgress,
   type MoveOperation,
   moveDataChannel,
@@ -16,6 +17,7 @@ import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../io/session/channels.ts";
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
+import { exportVolume } from "./export-volume.ts";
 import { createMoveQueries } from "./queries.ts";
 import { removeVolume } from "./remove-volume.ts";
 import { revertVolumes } from "./revert-volumes.ts";
@@ -45,6 +47,12 @@ export class VolumeMoveHandler {
         this.#run(operation, signal),
       ),
     ),
+    [exportChannel]: async ({ body, isFromManager }, stream, signal) => {
+      if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may export a volume" });
+      const name = String(body);
+      this.#rejectRestoring([name]);
+      await exportVolume(this.#options.engine, name, stream, AbortSignal.any([signal, createCloseSignal(stream)]));
+    },
     [moveDataChannel]: ({ body }, stream, signal) => {
       // The leader has validated `moveId` and `name`. The other fields need no validation, because they are only
       // compared with constants.
@@ -85,15 +93,17 @@ export class VolumeMoveHandler {
     await this.#queue.idle();
   }
 
-  #run(operation: MoveOperation, signal: AbortSignal): Promise<unknown> {
+  #rejectRestoring(names: readonly string[]): void {
     // A node finishes replacing a volume's data even after the restore has timed out.
-    const busyVolume = ("names" in operation ? operation.names : []).find((name) =>
-      this.#options.isRestoringVolume?.(name),
-    );
+    const busyVolume = names.find((name) => this.#options.isRestoringVolume?.(name));
     if (busyVolume !== undefined)
       throw new SkeinError("PRECONDITION", {
         reason: `volume ${busyVolume} is still being restored: retry when its task has started`,
       });
+  }
+
+  #run(operation: MoveOperation, signal: AbortSignal): Promise<unknown> {
+    if ("names" in operation) this.#rejectRestoring(operation.names);
     switch (operation.kind) {
       case "inspect":
         return this.#withSource(operation.moveId, (source) => source.inspect(operation, signal));

@@ -1,6 +1,8 @@
 import type { RemovalRequest } from "../../../model/parse/volume-removal.ts";
-import type { Engine } from "../../engine/engine.ts";
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
+import { isTaskOfPreviousNode } from "../../io/volumes/manager.ts";
 import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/install.ts";
 
 /** Serves `skein volume rm`. The leader takes no lock, so the volume must still be the one that the leader has checked. */
@@ -13,8 +15,15 @@ export async function removeVolume(engine: Engine, request: RemovalRequest): Pro
     return ['the copy has just been replaced or selected: check "skein volume ls", and retry'];
   if (volume.driver !== "local")
     return [`the plugin ${volume.driver} stores its data, possibly for all nodes: use the plugin's tools`];
-  const users = volume.users.filter((user) => !isStoppedTask(user)).map((user) => user.name);
-  if (users.length > 0) return [`container ${users.join(", ")} uses it: remove that container first`];
+  const users = volume.users.filter((user) => !isStoppedTask(user));
+  const isOrphan = (user: VolumeUser): boolean =>
+    isTaskOfPreviousNode(user, request.nodeId) || (stagingLabel in user.labels && stagingLabel in volume.labels);
+  const running = users.find((user) => user.state === "running" && !isOrphan(user));
+  if (running !== undefined) return [`container ${running.name} uses it: stop that container first`];
+  if (users.length > 0 && !request.force)
+    return [
+      `container ${users.map((user) => user.name).join(", ")} mounts it: add --force to remove that container too`,
+    ];
   if (await isMounted(volume.directory)) return [`${volume.directory} is a mount point: unmount it first`];
   if (!request.isDryRun) await removeWithContainers(engine, name, volume);
   return [];

@@ -5,15 +5,20 @@ import { movedByLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { moveFiles, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/install.ts";
 
 /** Serves `skein volume revert`. Each step renames a directory onto an empty directory, so a crash loses no files. */
 export async function revertVolumes(engine: Engine, { swaps, isDryRun }: RevertRequest): Promise<readonly string[]> {
   for (const { name, from } of swaps)
     for (const each of [name, from]) {
       const { users, directory } = await requireLocalVolume(engine, each);
-      const user = users.find(({ state }) => state === "running" || each === from);
-      if (user !== undefined) return [`container ${user.name} uses volume ${each}: remove that container first`];
-      if (await isMounted(directory)) return [`volume ${each} is on a disk of its own: copy the files instead`];
+      // The container is not named, because it may belong to another stack than the caller's.
+      if (users.some((user) => user.state === "running" || (each === from && !isStoppedTask(user))))
+        return [`a container uses volume ${each}: find it with "skein volume inspect ${each}", and remove it`];
+      if (await isMounted(directory))
+        return [
+          `volume ${each} is on a disk of its own: use "skein volume export", as in "Copy a volume manually" in the volume guide`,
+        ];
     }
   if (isDryRun) return [];
   const getDirectory = async (name: string) => (await requireLocalVolume(engine, name)).directory;
@@ -26,6 +31,6 @@ export async function revertVolumes(engine: Engine, { swaps, isDryRun }: RevertR
     await moveFiles(await getDirectory(from), await getDirectory(name));
     for (const each of [name, to]) engine.volumeStore.recheck?.(each);
   }
-  for (const { from } of swaps) await engine.removeVolume(from);
+  for (const { from } of swaps) await removeWithContainers(engine, from, await requireLocalVolume(engine, from));
   return [];
 }

@@ -131,18 +131,21 @@ test("rejects a task if the engine's data directory has changed since the task w
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task whose volume is used by a leftover container", async () => {
-  const volumeStoreId = await engine.volumeStore.id();
-  harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
+test("starts a task only after it has stopped the volume's task from before the host rejoined", async () => {
+  const labels = { [label.managed]: "", [label.taskId]: "t0", [label.nodeId]: "previous" };
+  const task = mounting("t1", undefined, { volumeStoreId: await engine.volumeStore.id() });
+  const networking = { attachments: [], dns: [] };
+  const id = await engine.create({ name: "orphan", labels, spec: task.spec, networking, files: [] });
+  await engine.start(id);
+  const signal = vi.spyOn(engine, "signal").mockResolvedValueOnce();
+  harness.leader.assign(task);
+  await until("the stop signal", () => signal.mock.calls.length > 0);
+  const inspect = vi.spyOn(engine, "volume");
+  await until("the retry", () => inspect.mock.calls.length > 0);
+  expect([signal.mock.calls, [...engine.containers.keys()]]).toEqual([[[id, "SIGTERM"]], ["orphan"]]);
+  await engine.signal(id, "SIGTERM");
   await harness.untilState("t1", "running");
-  const inspectVolume = engine.volume.bind(engine);
-  engine.volume = async (name) => {
-    const found = await inspectVolume(name);
-    const users = found?.users.map((user) => ({ ...user, labels: { ...user.labels, [label.nodeId]: "previous" } }));
-    return found && { ...found, users: users ?? [] };
-  };
-  harness.leader.change([mounting("t2", undefined, { volumeStoreId })]);
-  await harness.untilState("t2", "rejected");
+  expect((await engine.inspect(id))?.state).toBe("exited");
 });
 
 test("rejects a task whose volume was deleted or superseded before the leader received the report", async () => {

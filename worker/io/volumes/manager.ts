@@ -1,3 +1,4 @@
+import { nanosPerMs } from "../../../base/clock.ts";
 import { EngineError } from "../../../base/docker/error.ts";
 import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
@@ -32,6 +33,8 @@ export class VolumeManager {
   readonly #log: Log;
   /** The container creations, by volume name. */
   readonly #creations = new KeyedQueue();
+  /** The monotonic time at which each orphaned task is killed, by container ID. */
+  readonly #orphanDeadlines = new Map<string, number>();
 
   constructor(engine: Engine, log: Log) {
     this.#engine = engine;
@@ -150,19 +153,28 @@ export class VolumeManager {
       if (found?.mark?.isSuperseded === true && found.mark.at > decidedAt)
         throw precondition(`volume ${name} on node ${hostname} is an old copy`);
     }
-    // If a host lost its state and rejoined the swarm, containers that it started under its previous node ID may still
-    // be running.
-    const isFromPreviousNodeId = ({ state, labels }: VolumeUser): boolean =>
-      state === "running" &&
-      label.managed in labels &&
-      label.taskId in labels &&
-      labels[label.nodeId] !== plan.labels[label.nodeId];
     for (const name of getNodeVolumeSources(plan.spec)) {
-      const user = (await this.#engine.volume(name))?.users.find(isFromPreviousNodeId);
-      if (user === undefined) continue;
-      const cause = `volume ${name} on node ${hostname} is still used by a task that was started before the host rejoined the swarm`;
-      throw precondition(`${cause}: run "docker stop ${user.name}" on that node`);
+      const orphans = ((await this.#engine.volume(name))?.users ?? []).filter(
+        (user) => user.state === "running" && isTaskOfPreviousNode(user, plan.labels[label.nodeId]),
+      );
+      for (const orphan of orphans) await this.#stopOrphan(orphan, plan);
+      if (orphans.length > 0)
+        throw new EngineError(
+          "away",
+          `volume ${name} is still used by a task from before the host rejoined, which is stopping`,
+        );
     }
+  }
+
+  /** No manager can stop this container. It is kept afterwards, because it may have data outside its volumes. */
+  async #stopOrphan({ id, name }: VolumeUser, { spec }: ContainerPlan): Promise<void> {
+    const killAt = this.#orphanDeadlines.get(id);
+    if (killAt === undefined) {
+      this.#log("warn", "stopping a task from before the host rejoined the swarm", { container: name });
+      await this.#engine.signal(id, (await this.#engine.inspect(id))?.stopSignal ?? "SIGTERM");
+      const graceMs = Math.max(minOrphanGraceMs, (spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs);
+      this.#orphanDeadlines.set(id, performance.now() + graceMs);
+    } else if (performance.now() >= killAt) await this.#engine.signal(id, "SIGKILL");
   }
 
   /**
@@ -198,6 +210,14 @@ export class VolumeManager {
     }
     await this.#engine.removeVolume(name);
   }
+}
+
+/** The new task may belong to another service than the orphan, and have a shorter grace period. */
+const minOrphanGraceMs = 60_000;
+
+/** If a host lost its state and rejoined the swarm, the tasks of its previous node ID may still be running. */
+export function isTaskOfPreviousNode({ labels }: VolumeUser, nodeId: string | undefined): boolean {
+  return label.managed in labels && label.taskId in labels && labels[label.nodeId] !== nodeId;
 }
 
 /** Returns the volumes that must already exist, because they hold the task's data. */

@@ -117,14 +117,20 @@ export class VolumeReporter {
   }
 }
 
-/** The volumes of standbys are listed separately, because no task may mount them. */
+/** Staging volumes and the volumes of standbys are listed separately, because no task may mount them. */
 function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
   const standbyIds = all.flatMap(({ name }) => parseStorageName(name) ?? []).sort();
+  const others = all.filter(({ name }) => parseStorageName(name) === undefined);
   const inventory = limitVolumes(
     storeId,
-    all.filter(({ name }) => parseStorageName(name) === undefined),
+    others.filter(({ isStaging }) => isStaging !== true),
   );
-  return standbyIds.length === 0 ? inventory : { ...inventory, standbyIds: standbyIds.slice(0, maxStandbysPerNode) };
+  const staging = others.filter(({ isStaging }) => isStaging === true);
+  return {
+    ...inventory,
+    ...(standbyIds.length > 0 && { standbyIds: standbyIds.slice(0, maxStandbysPerNode) }),
+    ...(staging.length > 0 && { staging: limitVolumes(storeId, staging).volumes }),
+  };
 }
 
 /** If there are too many volumes, the volumes with data are reported first. */

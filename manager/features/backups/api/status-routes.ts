@@ -22,6 +22,7 @@ import { buildResponse } from "../../../api/convert/meta.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
+import { requireRole } from "../../../authz/rbac/routes.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.ts";
@@ -150,6 +151,10 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
   const prune = query.get("prune");
   if (prune !== null && prune !== "expired" && prune !== "recent")
     throw new SkeinError("BAD_REQUEST", { reason: 'invalid prune: specify "expired" or "recent"' });
+  if (prune !== null) {
+    const path = `/skein/v1/${key === undefined ? `backups/targets/${targetName}` : `services/${key}`}/prune`;
+    requireRole(caller, { role: "admin" }, { method: "POST", path });
+  }
   const listing =
     key === undefined
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)

@@ -1,17 +1,25 @@
-import { badRequest, getErrorMessage } from "../../../../base/error.ts";
+import { once } from "node:events";
+import { badRequest, getErrorMessage, precondition } from "../../../../base/error.ts";
+import { describeReservedCopy } from "../../../../base/reserved-volume.ts";
 import type { ChangePreview } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
+import { volumeId } from "../../../../model/cluster/volume.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { volumeRemovalQuery } from "../../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../../model/parse/volume-revert.ts";
+import { getReservation } from "../../../../model/volume/copy-state.ts";
+import { exportChannel } from "../../../../model/volume/move-protocol.ts";
+import { withRedactedErrors } from "../../../api/authz/authorize-route.ts";
+import { authorizeEarly, getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { respondOk } from "../../../api/command-route.ts";
 import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
+import { requireRole } from "../../../authz/rbac/routes.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
 import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
-import { createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
+import { authorizeRevert, createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
 
 export async function handleRemoval(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const command = parseRemoval(manager, call);
@@ -25,15 +33,28 @@ export async function handleRemoval(manager: ManagerBackend, call: Call): Promis
 export async function handleRevert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const change = parseRevert(manager, call);
   // The command comes last, because it starts a refresh of the standby copy.
-  await sendRevert(manager, change, { isDryRun: false, signal: call.signal });
+  await sendRevert(manager, change, call, { isDryRun: false });
   await manager.submit(change, call.signal);
   return respondOk();
+}
+
+export async function handleExport(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { name, nodeId } = parseExistingCopy(call, manager);
+  const copy = manager.view().volume(volumeId(nodeId, name));
+  if (copy !== undefined && getReservation(copy) !== undefined)
+    throw precondition(describeReservedCopy(name, copy.hostname));
+  await manager.submit({ kind: "exportVolume", name, nodeId }, call.signal);
+  const stream = await manager.openChannel(nodeId, { kind: exportChannel, body: name }, call.signal);
+  // The node's error can become the response only until the headers are sent.
+  if (stream.errored !== null) throw stream.errored;
+  await once(stream, "readable", { signal: call.signal });
+  return { status: 200, headers: { "content-type": "application/x-tar" }, body: stream };
 }
 
 export async function handlePreview(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const change = parseChange(manager, call);
   if (change.kind === "removeVolume") await sendRemoval(manager, change, { isDryRun: true, signal: call.signal });
-  if (change.kind === "revertVolume") await sendRevert(manager, change, { isDryRun: true, signal: call.signal });
+  if (change.kind === "revertVolume") await sendRevert(manager, change, call, { isDryRun: true });
   return respondWithEffects(await manager.submit({ kind: "previewCopyChange", change }, call.signal));
 }
 
@@ -44,11 +65,13 @@ export function respondWithEffects({ warnings }: CommandResult): ApiResponse {
 
 function parseChange(manager: ManagerBackend, call: Call): CopyChange {
   const action = call.query.get("action");
+  if (action === "revert") return parseRevert(manager, call);
+  if (action !== "use" && action !== "forget" && action !== "remove")
+    throw badRequest("action: must be use, forget, revert or remove");
+  requireRole(call.caller, { role: "admin" }, call);
   if (action === "use") return { kind: "useVolume", ...parseUseVolume(call, manager) };
   if (action === "forget") return { kind: "forgetVolume", ...parseForgetVolume(call, manager) };
-  if (action === "remove") return parseRemoval(manager, call);
-  if (action === "revert") return parseRevert(manager, call);
-  throw badRequest("action: must be use, forget, revert or remove");
+  return parseRemoval(manager, call);
 }
 
 function parseRemoval(manager: ManagerBackend, call: Call): RemoveVolume {
@@ -63,14 +86,13 @@ async function sendRemoval(
   const copy = requireRemovableCopy(manager.view(), command);
   const client = manager.queryClientOf(copy.nodeId);
   if (volumeRemovalQuery.isUnsupportedBy(client))
-    throw createRemovalError(
-      copy,
-      `the node runs an older version: upgrade skeind there, or run "docker volume rm ${copy.name}" on that node`,
-    );
+    throw createRemovalError(copy, 'the node runs an older version: run "skein machine upgrade"');
   const { name, directoryId, decidedAt = 0, mark } = copy;
   const request = {
     name,
     isDryRun,
+    force: command.force,
+    nodeId: copy.nodeId,
     decidedAt: Math.max(decidedAt, mark?.at ?? 0),
     ...(directoryId !== undefined && { directoryId }),
   };
@@ -85,9 +107,13 @@ function parseRevert(manager: ManagerBackend, call: Call): RevertVolume {
 async function sendRevert(
   manager: ManagerBackend,
   command: RevertVolume,
-  { isDryRun, signal }: { readonly isDryRun: boolean; readonly signal: AbortSignal },
+  { caller, signal }: Call,
+  { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<void> {
-  const swaps = planRevert(manager.view(), command);
+  authorizeEarly(manager, caller, (rows) => authorizeRevert(command, caller, rows));
+  // A service that the caller cannot see may also use the volumes.
+  const all = getClusterView(manager);
+  const swaps = await withRedactedErrors(caller, all, async () => planRevert(all, command));
   const client = manager.queryClientOf(command.nodeId);
   if (volumeRevertQuery.isUnsupportedBy(client))
     throw createRevertError(command, "the node runs an older version: upgrade skeind there");

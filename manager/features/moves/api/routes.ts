@@ -4,7 +4,8 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
 import { type ActiveMove, isMoveActive, isMoveStarting, type MoveCommand } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
-import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
+import { getClusterView } from "../../../api/authz/cluster-view.ts";
+import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findNode, findService } from "../../../api/rows.ts";
@@ -26,7 +27,7 @@ export async function previewMove(manager: ManagerBackend, call: Call): Promise<
   // The command checks the caller's access, so it must come before any query of a node.
   const result = await manager.submit({ ...command, isDryRun: true }, call.signal);
   // The tasks of other stacks also take up capacity on the target.
-  const view = manager.getComponent(getClusterView)();
+  const view = getClusterView(manager);
   const service = findService(view, command.id);
   const slot = command.slot ?? listVolumeSlots(view, service)[0] ?? 1;
   const from = locateSlotData(view, service, slot);
@@ -38,10 +39,6 @@ export async function previewMove(manager: ManagerBackend, call: Call): Promise<
   const problem = plan ? await findNodeProblem(view, service, plan, queryNode) : "its data has just become unavailable";
   if (problem !== undefined) throw precondition(`failed to move service ${service.spec.Name}: ${problem}`);
   return respondWithEffects(result);
-}
-
-function getClusterView(port: ComponentPort): ComponentPort["view"] {
-  return () => port.view();
 }
 
 function parseMove(manager: ManagerBackend, { params, query }: Call): MoveCommand & { readonly kind: "moveService" } {

@@ -10,6 +10,7 @@ import {
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
 import { respondOk } from "../../../api/command-route.ts";
+import { permissionError } from "../../../authz/rbac/errors.ts";
 import { describeTargetNode } from "../../../control/audit/describe.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
@@ -20,8 +21,8 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { describeNewerStandby, describeStandbyOf } from "../../../volume/recovery.ts";
 import { requireRemovableCopy } from "../../../volume/removal.ts";
-import { handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
-import { noteRevertedVolume, planRevert, type RevertVolume } from "./revert.ts";
+import { handleExport, handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
+import { authorizeRevert, noteRevertedVolume, planRevert, type RevertVolume } from "./revert.ts";
 
 /* Removes the copies that moves and recoveries leave behind, and previews a user's decision about a copy. */
 
@@ -37,7 +38,11 @@ export type CopyChange =
   | RevertVolume
   | Extract<CoreCommand, { readonly kind: "useVolume" | "forgetVolume" | "removeNode" }>;
 
-type CopyCommand = RemoveVolume | RevertVolume | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
+type CopyCommand =
+  | { readonly kind: "exportVolume"; readonly name: string; readonly nodeId: NodeId }
+  | RemoveVolume
+  | RevertVolume
+  | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
 
 declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {
@@ -53,11 +58,19 @@ export const copyCommands: CommandTable<CopyCommand> = {
     audit: { table: "volume", action: "volume rm", getDetails: describeTargetNode, isReadOnly: true },
     apply: (draft, command) => ({ id: requireRemovableCopy(draft, command).id, warnings: [] }),
   },
-  revertVolume: {
+  exportVolume: {
     routes: [
-      { method: "POST", path: "/skein/v1/volumes/:id/revert", role: "admin", handle: handleRevert, replay: respondOk },
+      { method: "GET", path: "/skein/v1/volumes/:id/export", role: "admin", streams: true, handle: handleExport },
     ],
     access: "admin",
+    audit: { table: "volume", action: "volume export", getDetails: describeTargetNode, isReadOnly: true },
+    apply: (_, { name, nodeId }) => ({ id: volumeId(nodeId, name), warnings: [] }),
+  },
+  revertVolume: {
+    routes: [
+      { method: "POST", path: "/skein/v1/volumes/:id/revert", role: "deploy", handle: handleRevert, replay: respondOk },
+    ],
+    access: authorizeRevert,
     audit: { table: "volume", action: "volume revert", getDetails: describeTargetNode, isReadOnly: true },
     apply: noteRevertedVolume,
   },
@@ -67,7 +80,7 @@ export const copyCommands: CommandTable<CopyCommand> = {
       {
         method: "POST",
         path: "/skein/v1/volumes/:id/preview",
-        role: "admin",
+        role: "deploy",
         handle: handlePreview,
         replay: respondWithEffects,
       },
@@ -79,7 +92,10 @@ export const copyCommands: CommandTable<CopyCommand> = {
         respond: respondWithEffects,
       },
     ],
-    access: "admin",
+    access: ({ change }, caller, rows) => {
+      if (change.kind !== "revertVolume") throw permissionError(caller, "the admin role");
+      authorizeRevert(change, caller, rows);
+    },
     audit: "none",
     apply: (draft, { change }, context) => ({ warnings: listEffects(draft, change, context) }),
   },
@@ -91,7 +107,10 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
     const hasOwnWrites =
       isPermanentOldCopy(copy) &&
       `, which may have the only record of the last writes before the switch to ${getSuccessorHost(copy)}`;
-    return [`delete the files of ${describeCopy(copy)}${hasOwnWrites || ""}`];
+    return [
+      `delete the files of ${describeCopy(copy)}${hasOwnWrites || ""}`,
+      ...(change.force ? ["remove any stopped or orphaned container that mounts it, with its anonymous volumes"] : []),
+    ];
   }
   if (change.kind === "revertVolume")
     return planRevert(draft, change).map(

@@ -1,5 +1,6 @@
 import { precondition, type SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import type { Caller } from "../../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
@@ -8,6 +9,9 @@ import { describeConflict, findBlocker } from "../../../../model/operation/overl
 import type { RevertRequest } from "../../../../model/parse/volume-revert.ts";
 import { isRetiredCopy } from "../../../../model/volume/copy-state.ts";
 import { getRestoredVolume } from "../../../../model/volume/move-protocol.ts";
+import { permissionError } from "../../../authz/rbac/errors.ts";
+import { listReachableVolumes, requireOwnData } from "../../../authz/rbac/own-data.ts";
+import type { ClusterViews } from "../../../authz/rbac/visible-view.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { createUserLookup, findMountingTasks, getAvailability, isDetached } from "../../../volume/copies.ts";
@@ -25,21 +29,43 @@ export function createRevertError({ name }: RevertVolume, cause: string): SkeinE
   return precondition(`failed to revert to volume ${name}: ${cause}`);
 }
 
-/** Includes all volumes that the same operation has kept, because their data belongs together. */
 export function planRevert(view: View, command: RevertVolume): RevertRequest["swaps"] {
+  return listKeptTogether(view, command).map(({ kept, name }) => {
+    const problem = findRevertProblem(view, kept, name);
+    if (problem !== undefined) throw createRevertError(command, problem);
+    // A repeated request must choose the same name.
+    return { name, from: kept.name, to: `${kept.name}r` };
+  });
+}
+
+/** Returns all volumes that the same operation has kept, because their data belongs together. */
+function listKeptTogether(
+  view: View,
+  command: RevertVolume,
+): readonly { readonly kept: Volume; readonly name: string }[] {
   const original = getRestoredVolume(command.name);
   if (original === undefined)
     throw createRevertError(command, 'specify a volume named VOLUME.before-ID from "skein volume ls"');
   const suffix = command.name.slice(original.length);
   return [...view.volumes()]
     .filter(({ name, nodeId }) => nodeId === command.nodeId && name.endsWith(suffix))
-    .map((kept) => {
-      const name = kept.name.slice(0, -suffix.length);
-      const problem = findRevertProblem(view, kept, name);
-      if (problem !== undefined) throw createRevertError(command, problem);
-      // A repeated request must choose the same name.
-      return { name, from: kept.name, to: `${kept.name}r` };
-    });
+    .map((kept) => ({ kept, name: kept.name.slice(0, -suffix.length) }));
+}
+
+/** A revert undoes a restore, so the caller must be allowed to restore the services that mount the volumes. */
+export function authorizeRevert(command: RevertVolume, caller: Caller, { all, visible }: ClusterViews): void {
+  const findUsers = createUserLookup(visible);
+  for (const { kept, name } of listKeptTogether(all, command)) {
+    const id = volumeId(kept.nodeId, name);
+    const isHidden = [kept.id, id].some((each) => all.volume(each) !== undefined && visible.volume(each) === undefined);
+    const users = findUsers({ ...kept, id, name });
+    if (isHidden || users.length === 0)
+      throw permissionError(
+        caller,
+        `permission to revert ${command.name}, which affects a volume outside the granted services`,
+      );
+    for (const service of users) requireOwnData(caller, service, listReachableVolumes(all, service), all);
+  }
 }
 
 function findRevertProblem(view: View, kept: Volume, name: string): string | undefined {

@@ -8,6 +8,7 @@ import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { parseStrictBoolean } from "../../../api/http/query.ts";
+import { requireRole } from "../../../authz/rbac/routes.ts";
 import { isKeptCopy } from "../kept-copies.ts";
 import { getNodeName } from "../replica.ts";
 
@@ -15,7 +16,12 @@ import { getNodeName } from "../replica.ts";
 const sizeTimeoutMs = 10_000;
 
 /** Lists the complete standby copies and their snapshots. `size=true` requests the sizes from the nodes. */
-export async function handleCopyList(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+export async function handleCopyList(
+  manager: ManagerBackend,
+  { query, caller, path, signal }: Call,
+): Promise<ApiResponse> {
+  if (parseStrictBoolean(query, "authorize"))
+    requireRole(caller, { role: "admin" }, { method: "DELETE", path: `${path}/ID` });
   const includesSize = parseStrictBoolean(query, "size");
   const view = manager.view();
   const copies = listStandbyCopies(view).flatMap((standby) => {

@@ -4,11 +4,14 @@ import { asId } from "../../../../base/id.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { authorizeEarly } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { parseLenientBoolean, parseStrictBoolean } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
+import { requireMovableVolumes } from "../../../authz/rbac/own-data.ts";
+import { requireRole } from "../../../authz/rbac/routes.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
@@ -24,10 +27,15 @@ export function standbyRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function listStandbys(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+async function listStandbys(manager: ManagerBackend, { query, caller, signal }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const name = query.get("service") ?? "";
   const services = name === "" ? listVisibleServices(view) : [findService(view, name)];
+  if (parseStrictBoolean(query, "authorize"))
+    for (const service of services) {
+      requireRole(caller, { role: "deploy" }, { method: "POST", path: `/skein/v1/services/${service.id}/failover` });
+      authorizeEarly(manager, caller, (rows) => requireMovableVolumes(caller, service, rows));
+    }
   const checksHosts = parseLenientBoolean(query, "check");
   const copyId = query.get("copy") ?? "";
   if (copyId !== "" && name === "")
