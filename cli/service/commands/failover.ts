@@ -1,4 +1,5 @@
 import { parseStorageName } from "../../../base/standby-storage.ts";
+import { ApiError } from "../../../client/api/api.ts";
 import { CliError } from "../../../client/error.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
 import {
@@ -49,7 +50,7 @@ export const failover = command({
     const query = {
       service: name,
       check: "true",
-      authorize: "true",
+      ...(values["dry-run"] !== true && { authorize: "true" }),
       ...(copyId !== undefined && { copy: copyId, slot: values.slot }),
     };
     const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", query);
@@ -99,9 +100,6 @@ export const nodeFailover = command({
     const selected = matches.filter(({ Source }) => Source.NodeID === nodeId);
     await reportRemainingVolumes(context, nodeId, selected);
     if (selected.length === 0) throw new CliError(escapeLine(`no service on node ${name} has a standby copy`));
-    // The real command continues with the other services after a denial, but also fails in the end.
-    for (const { ServiceID } of values["dry-run"] === true ? selected : [])
-      await api.get("/skein/v1/standbys", { service: ServiceID, authorize: "true" });
     return await failOver(context, selected, values);
   },
 });
@@ -121,6 +119,15 @@ async function reportRemainingVolumes(
   }
 }
 
+/** A denial does not fail a dry run, because monitoring scripts run it with read-only access. */
+async function warnAboutDenials({ api, terminal }: Context, replicas: readonly StandbyStatus[]): Promise<void> {
+  for (const service of new Set(replicas.map(({ ServiceID }) => ServiceID)))
+    await api.get("/skein/v1/standbys", { service, authorize: "true" }).catch((error: unknown) => {
+      if (!(error instanceof ApiError && error.status === 403)) throw error;
+      terminal.warn(`Warning: you cannot run this failover: ${escapeLine(error.message)}\n`);
+    });
+}
+
 async function failOver(context: Context, replicas: readonly StandbyStatus[], options: Options): Promise<number> {
   const { terminal } = context;
   const { copyId } = options;
@@ -137,8 +144,11 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
       );
   }
   let exitCode = Number(usable.length < replicas.length);
-  // Only a dry run fails because of a task error. The user may have fixed its cause since the last refresh.
-  if (options["dry-run"] === true) return exitCode || Number(usable.some(({ Copy }) => Copy?.TaskError !== undefined));
+  if (options["dry-run"] === true) {
+    await warnAboutDenials(context, replicas);
+    // Only a dry run fails because of a task error. The user may have fixed its cause since the last refresh.
+    return exitCode || Number(usable.some(({ Copy }) => Copy?.TaskError !== undefined));
+  }
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);
   if (lost !== undefined && lost.IsVolumeMissing !== true)
     terminal.printLine(escapeLine(`Make sure that ${formatSource(lost)} is off, or that no client can reach it.`));

@@ -26,7 +26,10 @@ describe.runIf(hasMountNamespaces)("permissions for data commands", () => {
   const isDenied = async (name: string, line: string) => {
     const { exitCode, stderr } = await cli(name, line);
     expect(stderr).not.toMatch(/unknown flag|Usage:/);
-    return exitCode !== 0 && /requires? (the \w+ role|a grant)|\) lacks /.test(stderr);
+    // Version 0.2.0 permits this dry run for every role, so it only warns.
+    const onlyWarns = /failover.*--dry-run/.test(line);
+    if (onlyWarns && name === "viewer") expect(exitCode, stderr).toBe(0);
+    return (onlyWarns || exitCode !== 0) && /requires? (the \w+ role|a grant)|\) lacks /.test(stderr);
   };
   const addVolume = async (name: string) => {
     await world.node("w1").engine.createVolume(name, {});
@@ -74,7 +77,7 @@ describe.runIf(hasMountNamespaces)("permissions for data commands", () => {
     }
   });
 
-  test("denies the dry run of a node failover if the failover of any service is denied", async () => {
+  test("warns in the dry run of a node failover if the failover of any service is denied", async () => {
     const results = await Promise.all(Object.keys(callers).map((name) => isDenied(name, "node failover --dry-run w1")));
     expect(results).toEqual([true, true, false, false]);
   });
