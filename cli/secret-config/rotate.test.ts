@@ -53,6 +53,14 @@ test("switches every service to the new secret, and keeps the target, owner and 
   expect(getMountedContent("b")).toBe("new");
 });
 
+test("accepts the original name after the first version was removed", async () => {
+  await run("secret create key old");
+  await run("secret rotate key new");
+  await run("secret rm key");
+  await run("secret rotate key old");
+  expect(listSecrets().sort()).toEqual(["key.2=new", "key.3=old"]);
+});
+
 test("keeps a config's labels and template driver, and assigns the next version number", async () => {
   await run("config create --label team=a --template-driver golang site old");
   await createService("a", "--config site");

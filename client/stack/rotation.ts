@@ -48,10 +48,12 @@ export interface RotationUser {
 
 /**
  * Reads all versions of a secret or config, and the services that use them. `nameOrId` can refer to any of the
- * versions.
+ * versions. The original name stays valid after a deploy or a user has removed the first version.
  */
 export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: string): Promise<RotationPlan> {
-  const selectedVersion = await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`);
+  const selectedVersion =
+    (await listVersions(api, kind, nameOrId)).at(-1) ??
+    (await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`));
   const baseName = selectedVersion.Spec.Labels[versionLabel] ?? selectedVersion.Spec.Name;
   const [found, services, ingress] = await Promise.all([
     listVersions(api, kind, baseName),
