@@ -91,6 +91,19 @@ test("restores a manual change with a second rollback", async () => {
   expect(cluster.runningImages).toEqual(["web:7"]);
 });
 
+test("requires a target when another command has shipped an image since the latest revision", async () => {
+  for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+  cluster.updateService("web", "image=web:3");
+  await expect(rollBack()).rejects.toThrow(/ambiguous.*shop_web.*--to 2 shop.*--to 1 shop/s);
+});
+
+test("needs no target when a user has already restored the image of one service", async () => {
+  for (const tag of [1, 2]) await cluster.deploy({ api: `image=api:${tag}`, web: `image=web:${tag}` });
+  cluster.updateService("web", "image=web:1");
+  await rollBack();
+  expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+});
+
 test("joins an unfinished rollback instead of undoing it", async () => {
   for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
   await cluster.admin.rollBack();
@@ -220,7 +233,9 @@ describe("atomic deploy", () => {
 
   test("is not undone twice by a manual rollback", async () => {
     for (const tag of [1, 2, "bad"]) await cluster.deploy({ web: `image=web:${tag}` }, { Atomic: true });
-    expect([(await rollBack()).Unchanged, cluster.runningImages]).toEqual([true, ["web:2"]]);
+    const { Unchanged, Warnings } = await rollBack();
+    expect([Unchanged, cluster.runningImages]).toEqual([true, ["web:2"]]);
+    expect(Warnings.join()).toMatch(/revision 4 has already rolled back .* --to 1 shop/);
   });
 
   test("does not undo a manual fix for the stuck revision", async () => {

@@ -11,6 +11,7 @@ import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
 import {
   type Deploy,
+  findPreviousVersion,
   findRollbackTarget,
   findStackService,
   getSpec,
@@ -47,6 +48,7 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
     targetNames.has(spec.Name) || isReservation(spec) ? [] : [spec.Name],
   );
   const warnings = [
+    ...(request.to === undefined ? checkDefaultTarget(draft, deploys, target) : []),
     ...listIrreversibleEffects(draft, later),
     ...listManualChanges(draft, stack, entries).map((change) => `the rollback undoes a manual change: ${change}`),
     ...added.filter((name) => !ownedNames.has(name)).map((name) => `service ${name} was added manually, and is kept`),
@@ -106,6 +108,35 @@ function requireTarget(draft: Draft, { id, to }: RollbackRequest): Deploy {
   throw precondition(
     `stack ${id} has no ${to === undefined ? "earlier successful revision with other specs" : `revision ${to}`}: ${fix}`,
   );
+}
+
+/**
+ * Throws if another command, such as `docker stack deploy`, has shipped an image since the latest revision. That image
+ * may be the bad release or a failed hotfix for it, and a wrong guess would restore a version that the user does not want.
+ * Returns a warning if the latest deploy is already undone.
+ */
+function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: Deploy): readonly string[] {
+  const last = deploys.at(-1);
+  if (last === undefined || !hasSucceeded(last)) return [];
+  const { stack, revision } = last;
+  const toCommand = (deploy: Deploy): string => `skein stack rollback --to ${deploy.revision.number} ${stack}`;
+  if (revision.number === target.revision.number) {
+    const previous = findPreviousVersion(deploys);
+    const hint = previous === undefined ? "" : `. To restore an older version, run: ${toCommand(previous)}`;
+    return [`revision ${revision.number} has already rolled back the latest deploy${hint}`];
+  }
+  const entries = [last, target].flatMap(({ plan }) => listRecordedServices(plan));
+  const getImage = ({ TaskTemplate }: ServiceSpec): string => TaskTemplate.ContainerSpec.Image;
+  for (const [name, versions] of Map.groupBy(entries, (entry) => entry.name)) {
+    const current = findStackService(draft, stack, name)?.spec;
+    if (current !== undefined && versions.every((entry) => getImage(getSpec(draft, entry)) !== getImage(current)))
+      throw precondition(
+        `the rollback target is ambiguous, because the image of service ${name} has changed since revision ${revision.number}\n` +
+          `To restore revision ${revision.number}, run: ${toCommand(last)}\n` +
+          `To undo revision ${revision.number} too, run: ${toCommand(target)}`,
+      );
+  }
+  return [];
 }
 
 /** Throws if a user has removed a file, such as a leaked secret. Returns a warning for each file that was created again. */
