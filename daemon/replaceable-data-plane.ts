@@ -30,7 +30,7 @@ export class ReplaceableDataPlane {
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
     onMeshReach: (listener: (reach: MeshReachability) => void): void => this.#dataplane.meshReach.onChange(listener),
-    onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>) => void): void =>
+    onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>, isInMinority: boolean) => void): void =>
       this.#dataplane.prober.onUnresponsiveBackends(listener),
     onPeerHealth: (listener: (health: PeerHealth) => void): void => this.#dataplane.prober.onHealth(listener),
     setEngineAvailable: (isAvailable: boolean): void => this.#dataplane.setEngineAvailable(isAvailable),

@@ -12,7 +12,7 @@ type ReadFile = (id: string) => string | undefined;
 
 /**
  * Converts a node's assignments into the desired state of its proxy. `unresponsive` lists the mesh addresses of tasks
- * that do not respond.
+ * that do not respond. `isInMinority` is true if most other nodes do not respond.
  *
  * Some routes depend on files. After a reboot, these files are missing until the leader sends them again. In the
  * meantime, the affected routes deny all clients and are reported in `rejections`.
@@ -20,6 +20,7 @@ type ReadFile = (id: string) => string | undefined;
 export function buildProxyState(
   assignments: Assignments,
   unresponsive: ReadonlySet<string>,
+  isInMinority = false,
 ): { readonly state: ProxyState; readonly rejections: readonly Rejection[] } {
   const read: ReadFile = (id) => {
     const item = assignments.get(`proxyFile/${id}`);
@@ -60,6 +61,10 @@ export function buildProxyState(
     acmeThumbprint,
   } = settings?.kind === "proxySettings" ? settings : {};
   const self = assignments.get("self");
+  const { isDrained = false, hasNoDataPath = false } = self?.kind === "self" ? self : {};
+  const hasUnreachableRoute = services
+    .flatMap((service) => service.routes)
+    .some(({ backends }) => backends.length > 0 && backends.every(({ address }) => unresponsive.has(address)));
   // The leader always sends the certificates that it lists, so only this node can be affected if they are missing.
   const lacksCertificates = services.some((service) =>
     service.certificates.some(({ fileId }) => read(fileId) === undefined),
@@ -75,10 +80,9 @@ export function buildProxyState(
       certificates: [...certificates.values()],
       trustedProxies,
       expectsProxyProtocol: expectsProxyProtocol === true,
-      isOutOfService: lacksCertificates || (self?.kind === "self" && self.isDrained === true),
-      hasUnreachableRoute: services
-        .flatMap((service) => service.routes)
-        .some(({ backends }) => backends.length > 0 && backends.every(({ address }) => unresponsive.has(address))),
+      isOutOfService: lacksCertificates || isDrained || (hasNoDataPath && hasUnreachableRoute),
+      // Both sides of a partition can have an unreachable route. A floating IP moves only if one side passes the check.
+      isCutOff: isInMinority && hasUnreachableRoute,
       ...(acmeThumbprint !== undefined && { acmeThumbprint }),
     },
     rejections,

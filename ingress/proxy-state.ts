@@ -11,10 +11,10 @@ export interface ProxyState {
   /** If true, the health check fails, so that load balancers send no more requests. Routes are still served. */
   readonly isOutOfService?: boolean;
   /**
-   * Set if this node reaches none of some route's tasks. Only the health check with the query `strict` then fails. Every
-   * node may be affected at once, and a load balancer would then stop the other routes too.
+   * Set if this node reaches neither most nodes nor any task of some route. Only the health check with the query `strict`
+   * then fails. Every node may be affected at once, and a load balancer would then stop the other routes too.
    */
-  readonly hasUnreachableRoute?: boolean;
+  readonly isCutOff?: boolean;
   /** The thumbprint of the cluster's ACME account key. With it, any node can respond to any HTTP-01 challenge. */
   readonly acmeThumbprint?: string;
 }

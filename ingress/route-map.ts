@@ -18,14 +18,14 @@ export const outOfServiceKey = "out-of-service";
 export const unreachableKey = "unreachable-route";
 
 export function createRouteMap(
-  { routes, isOutOfService, hasUnreachableRoute }: ProxyState,
+  { routes, isOutOfService, isCutOff }: ProxyState,
   layout: readonly Pick<Backend, "name" | "routeId" | "isRetired">[],
 ): RouteMap {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
   const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
-  if (hasUnreachableRoute === true) map[unreachableKey] = "true";
+  if (isCutOff === true) map[unreachableKey] = "true";
   for (const route of routes) {
     const { id, hosts, path, isHttps, usesAcme } = route;
     const backend = backends.get(id);

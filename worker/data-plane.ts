@@ -39,9 +39,9 @@ export interface DataPlane {
   onPeerHealth?(listener: (health: Pick<NodeDescription, "unreachablePeers" | "lossyPeers">) => void): void;
   /**
    * Registers a listener for the ingress proxy's backends on unresponsive nodes. The listener receives the mesh
-   * addresses of these backends whenever they may have changed.
+   * addresses of these backends whenever they may have changed, and whether most other nodes are unresponsive.
    */
-  onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>) => void): void;
+  onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>, isInMinority: boolean) => void): void;
 }
 
 /** A no-op data plane for tests and simulations that need no network. */

@@ -146,7 +146,7 @@ test("responds to a health check without a host name, and fails it while the nod
   expect(await check()).toMatch(/^HTTP\S+ 200/);
   const checkStrictly = async () => (await harness.get("http://a.test/.well-known/skein/health?strict")).status;
   expect(await checkStrictly()).toBe(200);
-  await harness.apply(routes, { hasUnreachableRoute: true });
+  await harness.apply(routes, { isCutOff: true });
   expect([await checkStrictly(), await check()]).toEqual([503, expect.stringMatching(/^HTTP\S+ 200/)]);
   await harness.apply(routes, { isOutOfService: true });
   expect(await check()).toMatch(/^HTTP\S+ 503/);

@@ -8,6 +8,8 @@ import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { managerFeatures } from "../control/test/features.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
+import { FaultGuard } from "./fault-guard.ts";
+import { buildNodeItems, ItemCache } from "./node-items.ts";
 
 setFlagsFromString("--expose-gc");
 // Setting the V8 flag at runtime exposes `gc` only in new VM contexts.
@@ -38,6 +40,21 @@ test("releases the cached items of a network when the network is removed", async
   collect();
   expect(made.map((part) => part.deref() !== undefined)).toEqual([false, false, false]);
 });
+
+test.each(["pending", "unconfirmed", "widespread", "active"] as const)(
+  "sends no-data-path to the node only when the condition is active (%s)",
+  (state) => {
+    const view = new ScenarioRunner().world.state;
+    const conditions = [{ kind: "no-data-path", since: 0, detail: "", state }] as const;
+    const node = { ...assertPresent(view.node(asId("m1")), "the node"), conditions };
+    const items = buildNodeItems(view, node, {
+      memory: new ItemCache(),
+      guard: new FaultGuard((error) => expect.fail(error.message)),
+      features: [],
+    });
+    expect(items.some((item) => item.kind === "self" && item.hasNoDataPath)).toBe(state === "active");
+  },
+);
 
 describe("registry credentials", () => {
   const specOf = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });

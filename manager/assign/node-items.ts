@@ -5,6 +5,7 @@ import { getEncryptionFor } from "../../model/compat/nodes.ts";
 import { listOptionalPorts, withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { findTaskImage, needsImageStore } from "../../model/image/lookup.ts";
 import { parseLogArchiveSize } from "../../model/logs/archive.ts";
+import { getConditions } from "../../model/node/condition.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
@@ -139,6 +140,10 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
   const imageLimit = guard.make(node, () => parsePercentage(node.spec.Labels[imageLimitLabel] ?? ""));
   const logArchiveBytes = parseLogArchiveSize(cluster.spec.Labels);
   const translatedTo = guard.make(node, () => getPeerEncryption(node)?.translatedTo);
+  // A widespread condition does not count, because a load balancer could be left without any node.
+  const hasNoDataPath = guard.make(node, () =>
+    getConditions(node).some(({ kind, state }) => kind === "no-data-path" && state === "active"),
+  );
   return {
     kind: "self",
     nodeId: id,
@@ -149,6 +154,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
     dataPathPort,
     wantedRole,
     ...(guard.make(node, () => node.spec.Availability) === "drain" && { isDrained: true }),
+    ...(hasNoDataPath && { hasNoDataPath }),
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
     ...(logArchiveBytes !== undefined && { logArchiveBytes }),

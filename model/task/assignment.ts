@@ -42,6 +42,8 @@ export interface SelfItem {
   readonly wantedRole: "worker" | "manager";
   /** Set if the availability of the node is `drain`. The proxy then fails its health check. */
   readonly isDrained?: true;
+  /** Set while the condition `no-data-path` is active. An unreachable route then fails the proxy's health check. */
+  readonly hasNoDataPath?: true;
   /** The disk usage fraction above which unused images are removed. Set by a node label. */
   readonly imageLimit?: number;
   /** The disk space for the logs of removed tasks, if a swarm label sets it. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getProbeAddress, LivenessTracker } from "./liveness.ts";
+import { getProbeAddress, LivenessTracker, silenceMs } from "./liveness.ts";
 
 /** Returns the round-trip time of a probe that is sent now, or undefined if the probe is lost. */
 type Link = (now: number) => number | undefined;
@@ -81,4 +81,18 @@ test("probes a node early on request, and stops probing a node that is no longer
 
 test("probes the last address of a node's mesh subnet", () => {
   expect([3, 259].map((index) => getProbeAddress("10.200.0.0/16", index))).toEqual(["10.200.3.255", "10.201.3.255"]);
+});
+
+test.each([
+  [false, 1, 2],
+  [true, 2, 2],
+  [false, 2, 4],
+  [true, 3, 4],
+])("reports isInMinority as %s when %i of %i other nodes are silent", (expected, silentCount, length) => {
+  const tracker = new LivenessTracker();
+  tracker.watch(new Set(Array.from({ length }, (_, index) => index)), 0);
+  for (let now = 0; now < silenceMs.lost; now = tracker.wakeAt)
+    for (const { nodeIndex, sequence } of tracker.takeDueProbes(now))
+      if (nodeIndex >= silentCount) tracker.recordResponse(nodeIndex, sequence);
+  expect(tracker.isInMinority).toBe(expected);
 });

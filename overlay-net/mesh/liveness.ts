@@ -71,6 +71,11 @@ export class LivenessTracker {
     return silent;
   }
 
+  /** Whether most watched nodes are unresponsive. The fault is then probably on this node's side. */
+  get isInMinority(): boolean {
+    return this.silent.size * 2 > this.#nodes.size;
+  }
+
   get lossy(): readonly number[] {
     const lossy: number[] = [];
     for (const [nodeIndex, { isLossy }] of this.#nodes) if (isLossy) lossy.push(nodeIndex);

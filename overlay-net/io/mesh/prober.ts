@@ -44,7 +44,7 @@ export class Prober {
   #socket: PeerSocket | undefined;
   #failedRounds = 0;
   #loop = new AbortController();
-  #proxyListener: ((addresses: ReadonlySet<string>) => void) | undefined;
+  #proxyListener: ((addresses: ReadonlySet<string>, isInMinority: boolean) => void) | undefined;
   #healthListener: ((health: PeerHealth) => void) | undefined;
 
   constructor(options: ProberOptions) {
@@ -60,7 +60,7 @@ export class Prober {
   }
 
   /** Registers a listener that receives the mesh addresses of the recent backends on lost nodes. */
-  onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
+  onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>, isInMinority: boolean) => void): void {
     this.#proxyListener = listener;
   }
 
@@ -68,7 +68,7 @@ export class Prober {
   plan(assigned: DesiredDataPlane, assignments: Assignments): FailoverPlan {
     const peers = { silent: this.#silent, announcements: this.#announcements };
     const plan = this.#failover.plan(assigned, assignments, peers, realClock.monotonic());
-    this.#proxyListener?.(plan.lostMeshAddresses);
+    this.#proxyListener?.(plan.lostMeshAddresses, this.#liveness.isInMinority);
     return plan;
   }
 

@@ -147,8 +147,26 @@ test("omits tasks on unresponsive nodes unless no other task is left", async () 
     "10.0.2.2",
     "10.0.1.2,10.0.2.2",
   ]);
-  expect(fake.applied.map(({ hasUnreachableRoute }) => hasUnreachableRoute)).toEqual([false, false, true]);
 });
+
+test.each([
+  { lost: 2, isInMinority: false, hasNoDataPath: false, fails: "no" },
+  { lost: 2, isInMinority: true, hasNoDataPath: false, fails: "the strict" },
+  { lost: 2, isInMinority: true, hasNoDataPath: true, fails: "every" },
+  { lost: 1, isInMinority: true, hasNoDataPath: true, fails: "no" },
+])(
+  "fails $fails health check when $lost of 2 tasks are lost (minority: $isInMinority, no data path: $hasNoDataPath)",
+  async ({ lost, isInMinority, hasNoDataPath, fails }) => {
+    const { controller, fake, update } = createController();
+    const addresses = ["10.0.1.2", "10.0.2.2"];
+    const unresponsive = new Set(addresses.slice(0, lost));
+    controller.setUnresponsive(unresponsive, !isInMinority);
+    await update(createRoutes(addresses), { kind: "self", hasNoDataPath } as AssignmentItem);
+    controller.setUnresponsive(unresponsive, isInMinority);
+    await vi.advanceTimersByTimeAsync(0);
+    expect(fake.applied.at(-1)).toMatchObject({ isCutOff: fails !== "no", isOutOfService: fails === "every" });
+  },
+);
 
 test("aborts the requests to an unresponsive task once, after it has left the route", async () => {
   const { controller, fake, update } = createController();

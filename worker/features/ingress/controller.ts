@@ -83,6 +83,7 @@ export class ProxyController {
   #hasRoutes = false;
   #isOutdated = false;
   #unresponsiveAddresses: ReadonlySet<string> = new Set();
+  #isInMinority = false;
   /** The unresponsive addresses whose open requests have been aborted. */
   #abortedAddresses: ReadonlySet<string> = new Set();
   /** The assignments that the most recent update tried to apply, even if that update failed. */
@@ -133,9 +134,10 @@ export class ProxyController {
     this.#request();
   }
 
-  /** Sets the mesh addresses of the tasks on nodes that do not respond. */
-  setUnresponsive(addresses: ReadonlySet<string>): void {
-    if (isDeepStrictEqual(addresses, this.#unresponsiveAddresses)) return;
+  /** Sets the mesh addresses of the tasks on nodes that do not respond, and whether most nodes do not respond. */
+  setUnresponsive(addresses: ReadonlySet<string>, isInMinority = false): void {
+    if (isDeepStrictEqual(addresses, this.#unresponsiveAddresses) && isInMinority === this.#isInMinority) return;
+    this.#isInMinority = isInMinority;
     this.#unresponsiveAddresses = addresses;
     this.#isOutdated = true;
     this.#request();
@@ -192,7 +194,7 @@ export class ProxyController {
     if (!mustApply && (await driver.isHealthy())) return this.#reportRoutes(driver, this.#health.rejections ?? []);
     if (!mustApply && this.#lastAttemptedAssignments !== undefined)
       this.#options.log("warn", "HAProxy has exited or was updated; restarting it");
-    const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses);
+    const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses, this.#isInMinority);
     const all = [...rejections, ...(await driver.apply(state, () => this.#isOutdated))];
     this.#acmeThumbprint = state.acmeThumbprint;
     this.#reportRoutes(driver, all.slice(0, maxRejections).map(truncateReason));

@@ -16,7 +16,7 @@ export function createIngressFeature(host: FeatureHost, { proxy: loader }: Ingre
     signal,
     onHealth: (proxy) => host.updateDescription({ proxy }),
   });
-  dataplane.onUnresponsiveBackends?.((addresses) => controller.setUnresponsive(addresses));
+  dataplane.onUnresponsiveBackends?.((addresses, isInMinority) => controller.setUnresponsive(addresses, isInMinority));
   return {
     topics: controller.topics,
     restore: (assignments) => controller.restore(assignments),
