@@ -11,7 +11,8 @@ const spec = parseServiceSpec({
 
 /** Without `services`, the request comes from the docker CLI. */
 function deploy(composeFile, services) {
-  const query = services && getOriginQuery({ services, networks: { monitoring: { external: true } } }, "web");
+  const compose = { services, networks: { monitoring: { external: true } } };
+  const query = services && getOriginQuery({ stack: "shop", compose, pruned: [] }, "web");
   const call = {
     method: "POST",
     query: new URLSearchParams(query),
