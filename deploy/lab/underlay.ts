@@ -70,7 +70,7 @@ export async function setPacketLoss(host: HostPlan, percent: number): Promise<vo
   const table = `table netdev drop-${host.name}`;
   const chain = (hook: string): string => `chain ${hook} {
     type filter hook ${hook} device "${host.name}" priority 0
-    numgen random mod 100 < ${percent} drop
+    numgen random mod 100 offset 1 <= ${percent} drop
   }`;
   // Adds the table first, because nft fails to delete a table that does not exist.
   const clearRules = [`add ${table}`, `delete ${table}`];
@@ -88,7 +88,7 @@ export async function readLinkState(
   if (link.code !== 0) return { cable: "absent", dropPercent: 0 };
   const table = ["nft", "list", "table", "netdev", `drop-${host.name}`];
   const rules = await attempt(["nsenter", `--net=/run/netns/${underlay}`, ...table]);
-  const percent = /numgen random mod 100 < (\d+)/.exec(rules.stdout)?.[1] ?? "0";
+  const percent = /numgen random mod 100 offset 1 <= (\d+)/.exec(rules.stdout)?.[1] ?? "0";
   return { cable: /<[^>]*\bUP\b/.test(link.stdout) ? "healed" : "cut", dropPercent: Number(percent) };
 }
 
