@@ -240,6 +240,30 @@ describe("keepalived", () => {
     console.log(`drain: ${results.filter(({ isOk }) => !isOk).length} of ${results.length} requests failed`);
   });
 
+  test("moves the address off a holder without a data path, although it runs the only task of a route", async () => {
+    await waitUntilServing();
+    const holder = await findHolder();
+    const other = nodes.find((node) => node !== holder) ?? "";
+    const getStatus = (address: string, host: string, target: string): Promise<string> =>
+      sh("client", `curl -sm 3 -o /dev/null -w '%{http_code}' -H 'Host: ${host}' 'http://${address}${target}' || true`);
+    for (const node of [holder, other]) {
+      await createSite(node, "--constraint", `node.hostname==${node}`, "--label", "skein.http.tls=off");
+      onTestFinished(async () => void (await docker("m1", "service", "rm", node)));
+      await eventually("the route", async () => (await getStatus(floatingIp, `${node}.test`, path)) === "200");
+    }
+    const chains = ["input", "output"].map(
+      (hook) => `chain ${hook} { type filter hook ${hook} priority -10; udp dport 4789 drop; }`,
+    );
+    await sh(holder, "nft -f -", `table inet cut {\n${chains.join("\n")}\n}`);
+    onTestFinished(async () => void (await sh(holder, "nft delete table inet cut")));
+
+    await eventually("another holder", async () => (await findHolder()) !== holder);
+    await eventually("the route", async () => (await getStatus(floatingIp, `${other}.test`, path)) === "200");
+    const getHealth = (node: string): Promise<string> => getStatus(getAddress(node), node, "/.well-known/skein/health");
+    await eventually("the failed health check", async () => (await getHealth(holder)) === "503", 120_000);
+    expect(await getHealth(other)).toBe("200");
+  });
+
   test.each(["with", "without"])("moves a route and a published port %s quorum", async (quorum) => {
     await waitUntilServing();
     if (quorum === "without") for (const node of ["m1", "m2"]) await lab.killAgent(node);
