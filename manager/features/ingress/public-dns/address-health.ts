@@ -120,7 +120,7 @@ function evaluateProbes(node: Node, { outcome, failures }: ProbeHistory): Evalua
   if (failures < maxFailures) return { health: "uncertain", reason: "the last probe failed" };
   if (fault !== undefined) return { health: "failed", reason: fault };
   // The leader's own network may be at fault.
-  return { health: "uncertain", reason: "the leader cannot reach the proxy on port 80", isUnreachable: true };
+  return { health: "uncertain", reason: "the leader cannot reach the proxy on port 80 or 443", isUnreachable: true };
 }
 
 function describeFault(node: Node): string | undefined {

@@ -51,7 +51,7 @@ function* checkNodes(view: View): Generator<Finding> {
     yield {
       id: `dns-probe/${address}`,
       title: `The leader cannot reach the proxy of ${formatHostnames(nodes)} at ${address}`,
-      cause: `its DNS records stay unchanged: open TCP port 80, correct the label ${publicAddressLabel}, or drain the node to withdraw the address`,
+      cause: `its DNS records stay unchanged: open TCP ports 80 and 443, correct the label ${publicAddressLabel}, or drain the node to withdraw the address`,
     };
   }
   const missing = describeMissingAddresses(view);

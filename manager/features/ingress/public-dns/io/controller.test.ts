@@ -23,7 +23,7 @@ let provider: DnsProvider;
 /** The TTL of each published address. */
 let zone: Map<string, number>;
 let writes: string[];
-let outcomes: Record<string, ProbeOutcome>;
+let outcomes: Record<string, ProbeOutcome | "https-blocked">;
 let hasQuorum: boolean;
 
 function elect(): void {
@@ -33,7 +33,11 @@ function elect(): void {
     const port: PublicDnsPort = {
       ...base,
       submit: (command, signal) => (hasQuorum ? base.submit(command, signal) : hang(signal)),
-      probe: async (address, signal) => (outcomes[address] === "failed" ? hang(signal) : (outcomes[address] ?? "ok")),
+      probe: async (address, signal, { https }) => {
+        const outcome = outcomes[address] ?? "ok";
+        if (outcome === "https-blocked") return https === undefined ? "ok" : hang(signal);
+        return outcome === "failed" ? hang(signal) : outcome;
+      },
       createProvider: () => provider,
     };
     return [{ ...createPublicDnsController(port), plan: new PublicDnsJobs(port).plan }];
@@ -304,4 +308,11 @@ test("rejects invalid names and addresses", () => {
   expect(() => site.configure({ DnsProvider: "" })).toThrow("--dns-provider");
   for (const text of ["", "w1.test", "0.0.0.0", "192.0.2.1/24", "192.0.2.1,", "fe80::1"])
     expect(() => parseNodeSpec({ Labels: { "skein.public-address": text } })).toThrow("routable IP addresses");
+});
+
+test("alerts about a blocked HTTPS port once a route uses HTTPS", async () => {
+  outcomes[w1] = "https-blocked";
+  expect([await watch(30), listProblems()]).toEqual([[], []]);
+  site.script.run("create secure skein.http.host=secure.corp.test skein.http.port=80 skein.http.tls=internal");
+  expect([await watch(30), listProblems()]).toEqual([[], [`dns-probe/${w1}`]]);
 });

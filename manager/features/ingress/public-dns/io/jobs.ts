@@ -1,13 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
+import { proxyPorts } from "../../../../../model/http/claims.ts";
 import type { Ingress } from "../../../../../model/http/ingress.ts";
 import { type Job, type LeaderPort, type Planner, runWithTimeout } from "../../../../io/controller/controller.ts";
+import { getRoutes } from "../../../../store/routes.ts";
 import { createDnsProvider } from "../../acme/io/credentials.ts";
 import type { DnsProvider } from "../../acme/io/dns-provider.ts";
 import { defaultTuning } from "../../acme/io/port.ts";
 import { AddressHealth, type ProbeOutcome } from "../address-health.ts";
 import { listActiveNames, listTargets } from "../targets.ts";
 import { NameSync } from "./name-sync.ts";
-import { probeProxy } from "./probe.ts";
+import { type ProbedPorts, probeProxy } from "./probe.ts";
 
 export interface PublicDnsPort extends Pick<LeaderPort, "self" | "view" | "clock" | "submit"> {
   /** Tests replace these functions. */
@@ -66,8 +68,10 @@ class Prober implements Job {
     const startedAt = clock.monotonic();
     // Without a route, no proxy runs.
     const addresses = view().has("service", "trait", "routed") ? [...listTargets(view()).keys()] : [];
+    const routes = view().find("service", "trait", "routed").flatMap(getRoutes);
+    const ports = routes.some(({ tls }) => tls.kind !== "off") ? proxyPorts : { http: proxyPorts.http };
     const outcomes = await Promise.all(
-      addresses.map(async (address) => [address, await this.#probe(address, signal)] as const),
+      addresses.map(async (address) => [address, await this.#probe(address, ports, signal)] as const),
     );
     signal.throwIfAborted();
     const unreachablePeers = view().node(this.#port.self)?.description?.unreachablePeers ?? [];
@@ -79,8 +83,10 @@ class Prober implements Job {
     this.repeatMs = probePeriodMs - Math.min(clock.monotonic() - startedAt, probeTimeoutMs);
   }
 
-  #probe(address: string, signal: AbortSignal): Promise<ProbeOutcome> {
+  #probe(address: string, ports: ProbedPorts, signal: AbortSignal): Promise<ProbeOutcome> {
     const { clock, probe = probeProxy } = this.#port;
-    return runWithTimeout(clock, probeTimeoutMs, signal, (deadline) => probe(address, deadline)).catch(() => "failed");
+    return runWithTimeout(clock, probeTimeoutMs, signal, (deadline) => probe(address, deadline, ports)).catch(
+      () => "failed",
+    );
   }
 }

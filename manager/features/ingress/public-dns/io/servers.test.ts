@@ -5,6 +5,7 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { realClock } from "../../../../../base/io/real.ts";
 import { skein } from "../../../../../cli/test/session.ts";
+import { freePort } from "../../../../../raft/test/free-port.ts";
 import { FakeEndpoint } from "../../../../api/test/fake-endpoint.ts";
 import { CloudflareProvider } from "../../acme/io/cloudflare.ts";
 import { Rfc2136Provider } from "../../acme/io/rfc2136.ts";
@@ -142,7 +143,12 @@ test.each([
   [503, "busy", "failed"],
 ])("classifies the probe response %i %j as %s", async (status, body, outcome) => {
   const port = await listen((_, response) => response.writeHead(status).end(body));
-  expect(await probeProxy("127.0.0.1", signal, port)).toBe(outcome);
+  expect(await probeProxy("127.0.0.1", signal, { http: port, https: port })).toBe(outcome);
+});
+
+test("fails the probe if only the HTTPS port is closed", async () => {
+  const http = await listen((_, response) => response.end("ok"));
+  await expect(probeProxy("127.0.0.1", signal, { http, https: await freePort() })).rejects.toThrow("ECONNREFUSED");
 });
 
 describe("doctor and node outage", () => {
