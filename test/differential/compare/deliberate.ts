@@ -150,6 +150,15 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     ),
   },
   {
+    subject: "`Links` of a task's container on a shared network",
+    swarm: "absent",
+    skein: "its stack's DNS names",
+    reason: "These names must resolve within the stack.",
+    matches: (difference) =>
+      onlySkein(/^task-container .*: NetworkSettings\.Networks\.[^.]+\.Links\.\d+$/)(difference) &&
+      difference.skein?.startsWith("resolved-by-skein-") === true,
+  },
+  {
     subject: "`NetworkMode` of a task's container",
     swarm: "`default`, or `bridge` on newer engines",
     skein: "its first network",
