@@ -104,7 +104,8 @@ export class ClusterSimulation {
       this.#faultInvariants.checkReaction(this.#world.state);
       this.#faults.repair();
     }
-    for (let round = 0; (await this.#runRound()) > 0; round += 1)
+    // A rebalance that another service has unblocked starts with its next periodic check.
+    for (let round = 0; (await this.#runRound()) > 0 || startsRebalance(this.#world.replan()); round += 1)
       assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
     this.#checkFullPlan();
@@ -406,8 +407,7 @@ export class ClusterSimulation {
    */
   #checkFullPlanExceptRebalance(): void {
     const more = this.#world.replan().filter((change) => !this.#keepsWaiting(change));
-    const isMoved = more.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
-    if (!isMoved) this.#checkFullPlan(more);
+    if (!startsRebalance(more)) this.#checkFullPlan(more);
   }
 
   /**
@@ -448,4 +448,8 @@ export class ClusterSimulation {
         return state.node(asId(name)) !== undefined;
     }
   }
+}
+
+function startsRebalance(changes: readonly Change[]): boolean {
+  return changes.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
 }
