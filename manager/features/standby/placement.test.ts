@@ -69,6 +69,18 @@ test("keeps the previous copy until the copy on the replacement node is complete
   expect(cluster.copies()).toEqual(["w2"]);
 });
 
+test("keeps the previous copy until the copy of a changed set of volumes is complete", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.update("volume+=more:/more");
+  cluster.plan();
+  expect(cluster.active().id).not.toBe(id);
+  expect(cluster.state.standby(id)?.capturedAt).toBeDefined();
+  cluster.refresh();
+  expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();
+});
+
 test("keeps the only copy when the label is removed while the source is down", () => {
   const cluster = createCluster();
   cluster.refresh();

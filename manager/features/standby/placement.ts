@@ -181,8 +181,9 @@ function isCopyNeeded(
 ): boolean {
   const service = findService(view, standby);
   const source = service && findSource(view, service, standby.slot);
-  if (service !== undefined && source !== undefined && hasSameVolumes(standby, source)) {
-    if (isSourceLost(view, source) || isMoveInProgress(service.move)) return true;
+  if (service !== undefined && source !== undefined) {
+    if (hasSameVolumes(standby, source) && (isSourceLost(view, source) || isMoveInProgress(service.move))) return true;
+    // This also applies after a change of the volumes, because only the successor's first refresh can detect a wipe.
     const successor = findActiveStandby(view, service, standby.slot);
     const hasSuccessor = successor !== undefined && isComplete(successor) && getStandbyState(successor) !== "missing";
     if (isWanted && !hasSuccessor && standby.to !== source.from) return true;

@@ -102,7 +102,10 @@ export function findFailoverCopy(view: View, service: Service, source: Source): 
 export function findChangedVolumesProblem(view: View, service: Service, source: Source): string | undefined {
   if (!isSourceLost(view, source) || findFailoverCopy(view, service, source) !== undefined) return undefined;
   const copy = listCompleteStandbys(view, service.id, source.slot).find(({ from }) => from === source.from);
-  if (copy === undefined) return undefined;
+  return copy && describeChangedVolumes(view, service, copy);
+}
+
+function describeChangedVolumes(view: View, service: Service, copy: CompleteStandby): string {
   const state = `the copy on ${getNodeName(view, copy.to)} has the volumes ${copy.volumes.join(", ")}`;
   return `${state}: ${formatVolumeRollbackHint(service.spec.Name)}, and then fail over`;
 }
@@ -171,6 +174,8 @@ function requireSelectedCopy(view: View, service: Service, slot: number, id: str
   };
   if (listSelectableCopies(view, service, source).some((copy) => copy.id === id))
     return { source, standby, replacesData: true };
+  if (standby.serviceId === service.id && standby.slot === slot)
+    throw createFailoverError(service, describeChangedVolumes(view, service, standby));
   throw createFailoverError(
     service,
     `copy ${id} belongs to another replica or has other volumes: see "skein volume ls"`,

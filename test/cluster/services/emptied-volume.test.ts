@@ -123,6 +123,21 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     expect(listKept()).toMatchObject([{ id, wipedVolumes: ["wiki_data"] }]);
   });
 
+  test("keeps the copy when an update adds a volume after a wipe, and restores the files with the advice", async () => {
+    (await createCopied("blog"))();
+    const { id } = await untilAttempted();
+    await world.node("w1").engine.createVolume("blog_cache", {});
+    world.node("w1").engine.volumeStore.set("blog_cache", "empty");
+    await run("service update --no-resolve-image --mount-add src=blog_cache,dst=/cache blog");
+    await until("the successor's refresh", async () => (await untilAttempted()).id !== id);
+    expect(listKept()).toMatchObject([{ id, wipedVolumes: ["blog_data"] }]);
+    const command = `service failover blog --yes --copy ${id}`;
+    await expect(run(command)).rejects.toThrow('"skein service rollback blog"');
+    await run("service rollback blog");
+    await run(command);
+    expect(readdirSync(world.path("w2", "blog_data"))).toEqual(["base"]);
+  });
+
   test.each(["before", "during"])("keeps the copy when a volume is recreated %s a move", async (name) => {
     const recreate = await createCopied(name);
     const { copy } = MoveSource.prototype;
