@@ -1,7 +1,8 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import type { Socket } from "node:net";
 import { resolve } from "node:path";
+import type { Writable } from "node:stream";
+import { waitCoalesced } from "../base/io/coalesced-wait.ts";
 import type { Logger } from "../node/log.ts";
 import type { Settings } from "./flags.ts";
 
@@ -50,7 +51,14 @@ export function startDnsWatchdog(entryPoint: string, { stateDir, pluginDir }: Se
     stdio: ["pipe", "ignore", "ignore"],
   });
   shell.on("error", ({ message }) => log.warn("failed to start the DNS watchdog", { error: message })).unref();
-  (shell.stdin as Socket).unref(); // The pipe to a child process is a socket.
-  const heartbeat = setInterval(() => shell.stdin.write("\n"), heartbeatIntervalMs).unref();
-  shell.stdin.on("error", () => clearInterval(heartbeat));
+  void sendHeartbeats(shell.stdin);
+}
+
+async function sendHeartbeats(pipe: Writable): Promise<void> {
+  const failure = new AbortController();
+  pipe.on("error", () => failure.abort());
+  while (!failure.signal.aborted) {
+    pipe.write("\n");
+    await waitCoalesced(heartbeatIntervalMs, failure.signal).catch(() => undefined); // The wait rejects only when the loop ends.
+  }
 }

@@ -5,7 +5,8 @@
  */
 const toleranceMs = 500;
 
-const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
+const pendingWaits = new Set<{ readonly dueAt: number; readonly signal: AbortSignal; readonly end: () => void }>();
+const watchedSignals = new WeakSet<AbortSignal>();
 
 /**
  * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can share one wakeup of
@@ -15,18 +16,27 @@ const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void 
 export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
-    const settle = (callback: () => void) => (): void => {
+    const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener("abort", abort);
       pendingWaits.delete(entry);
-      callback();
+      if (signal.aborted) reject(signal.reason);
+      else resolve();
     };
-    const abort = settle(() => reject(signal.reason));
-    const entry = { dueAt: performance.now() + ms, end: settle(resolve) };
-    const timer = setTimeout(entry.end, ms + toleranceMs);
-    signal.addEventListener("abort", abort, { once: true });
+    const entry = { dueAt: performance.now() + ms, signal, end };
+    const timer = setTimeout(end, ms + toleranceMs);
     pendingWaits.add(entry);
+    watchSignal(signal);
   });
+}
+
+/** All waits of a loop share one listener, because adding and removing a listener costs more than the rest of a wait. */
+function watchSignal(signal: AbortSignal): void {
+  if (watchedSignals.has(signal)) return;
+  watchedSignals.add(signal);
+  const endWaits = (): void => {
+    for (const entry of pendingWaits) if (entry.signal === signal) entry.end();
+  };
+  signal.addEventListener("abort", endWaits, { once: true });
 }
 
 /** Finishes the coalesced waits that are almost due. Call this from a periodic wakeup, such as the heartbeat. */

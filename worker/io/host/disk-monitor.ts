@@ -53,10 +53,10 @@ export class DiskMonitor {
       this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
     }
     this.#checkCount += 1;
-    const exhaustedDirectories: string[] = [];
-    for (const directory of new Set([this.#engineDirectory ?? stateDir, stateDir])) {
-      if (await this.#isExhausted(directory)) exhaustedDirectories.push(directory);
-    }
+    const directories = [...new Set([this.#engineDirectory ?? stateDir, stateDir])];
+    // Concurrent checks wake the process only once.
+    const results = await Promise.all(directories.map((directory) => this.#isExhausted(directory)));
+    const exhaustedDirectories = directories.filter((_, index) => results[index]);
     if (exhaustedDirectories.join() === this.#exhaustedDirectories.join()) return;
     this.#exhaustedDirectories = exhaustedDirectories;
     if (exhaustedDirectories.length > 0)
