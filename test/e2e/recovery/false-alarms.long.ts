@@ -20,8 +20,8 @@ async function start(name: string, image: string, replicas: number): Promise<Rea
     return (await listTasks(name)).filter((task) => task.endsWith("Running")).length >= replicas;
   };
   await until({ what: `the tasks of ${name}`, timeoutMs: 600_000, everyMs: 2_000 }, isRunning);
-  // The list includes failed and replaced tasks.
-  expect(await listTasks(name)).toHaveLength(replicas);
+  const replaced = ["--no-trunc", "--filter", "desired-state=shutdown", "--format", "{{.Node}} {{.Error}}"];
+  expect.soft([...new Set(splitLines(await docker("m1", "service", "ps", ...replaced, name)))]).toEqual([]);
   return states;
 }
 
