@@ -4,6 +4,7 @@ import type { NodeEncryption } from "../model/network/encryption.ts";
 import { maxPathMtu, type NodeDescription } from "../model/node/node.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
+import { listHostNetworks } from "../node/host/networks.ts";
 import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/data-plane.ts";
 import { getAddressBehindNat } from "../overlay-net/io/host/links.ts";
 import type { PeerHealth } from "../overlay-net/io/mesh/prober.ts";
@@ -43,13 +44,20 @@ export class ReplaceableDataPlane {
    * Returns the underlay network fields of the node description. `address` is undefined while the node is still
    * joining.
    */
-  underlay(
+  async underlay(
     address: string | undefined,
-  ): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach" | keyof PeerHealth> {
+  ): Promise<Pick<NodeDescription, "networks" | "pathMtu" | "localAddress" | "meshReach" | keyof PeerHealth>> {
+    const interfaces = await this.#dataplane.underlay.link.refresh();
+    const networks = listHostNetworks(interfaces);
     const reach = { meshReach: this.#dataplane.meshReach.reach, ...this.#dataplane.prober.health };
-    if (address === undefined) return { pathMtu: maxPathMtu, ...reach };
-    const localAddress = getAddressBehindNat(address);
-    return { pathMtu: this.#dataplane.underlay.ownMtu(address), ...reach, ...(localAddress && { localAddress }) };
+    if (address === undefined) return { networks, pathMtu: maxPathMtu, ...reach };
+    const localAddress = getAddressBehindNat(interfaces, address);
+    return {
+      networks,
+      pathMtu: this.#dataplane.underlay.ownMtu(address),
+      ...reach,
+      ...(localAddress && { localAddress }),
+    };
   }
 
   encryption(): NodeEncryption {

@@ -10,11 +10,11 @@ import { createLocalAuthenticator } from "../node/api/local-authenticator.ts";
 import { buildRemoteApiLabel } from "../node/api/remote-label.ts";
 import { checkHost } from "../node/host/check.ts";
 import { listListeningPorts } from "../node/host/listening-ports.ts";
-import { listHostNetworks } from "../node/host/networks.ts";
 import type { Logger } from "../node/log.ts";
 import { getStatePaths, type PublicIdentity, readIdentity } from "../node/state/identity.ts";
 import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { SwarmNode } from "../node/swarm/local-node.ts";
+import { listInterfaces } from "../overlay-net/io/kernel/interfaces.ts";
 import { getReadOnlySocketPath, readOnlyCaller } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
@@ -73,9 +73,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
       ...description,
       engineLabels,
       listening,
-      networks: listHostNetworks(),
+      ...(await dataplane.underlay(identity?.dataPathAddress)),
       encryption: dataplane.encryption(),
-      ...dataplane.underlay(identity?.dataPathAddress),
     };
   };
   const sharedOptions = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
@@ -116,6 +115,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     await serveRemoteApi({
       ...sharedOptions,
       hosts: tcp,
+      listInterfaces,
       tls: settings.tls,
       hasDashboard: settings.hasDashboard,
       api,

@@ -142,6 +142,17 @@ describe("the state of a volume copy", () => {
   });
 });
 
+test("skeind lists network interfaces synchronously only while it starts or joins, because the call can block heartbeats", () => {
+  const callers = files.filter(
+    ({ file, text }) => !isTest(file) && /(?<!os\.)\bnetworkInterfaces\(\)/.test(withoutComments(text)),
+  );
+  expect(callers.map(({ file }) => file).sort()).toEqual([
+    "node/host/address-source.ts",
+    "node/host/address.ts",
+    "overlay-net/io/host/links.ts",
+  ]);
+});
+
 test("the orchestrator's code names no optional feature, except in the listed files", () => {
   const core = /^(scheduler|manager(?!\/features\/))\//;
   // A backup of the cluster state is part of the core.

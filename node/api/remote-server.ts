@@ -10,7 +10,7 @@ import type { TlsFiles } from "./remote-settings.ts";
 import { ApiCertificate, type ApiCertificateOptions } from "./server-certificate.ts";
 import { readCertificates, readServerCertificate } from "./tls-files.ts";
 
-export interface RemoteApiOptions {
+export interface RemoteApiOptions extends Pick<ApiCertificateOptions, "listInterfaces"> {
   readonly hosts: readonly TcpHost[];
   readonly tls: TlsFiles | undefined;
   readonly hasDashboard?: boolean | undefined;

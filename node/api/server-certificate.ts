@@ -30,6 +30,8 @@ export interface ApiCertificateOptions {
   readonly hasClientCa: boolean;
   /** Additional names that the administrator has configured for this host. */
   readonly names: readonly string[];
+  /** Replaces `os.networkInterfaces`, which blocks the process while containers start. */
+  readonly listInterfaces?: () => Promise<NodeJS.Dict<readonly { readonly address: string }[]>>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -112,13 +114,14 @@ export class ApiCertificate {
 
   /** Never rejects. */
   async #lookUpCertificate(): Promise<CertificateLookupResult> {
-    const { node, names } = this.#options;
+    const { node, names, listInterfaces = networkInterfaces } = this.#options;
     await node.waitUntilSettled();
     const { credentials } = node;
     const { nodeAddress = "", clusterId } = node.state();
     let subject: ServerNames = { names: [], addresses: [] };
     try {
-      subject = listServerNames([nodeAddress, ...names]);
+      const addresses = Object.values(await listInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+      subject = listServerNames(addresses, [nodeAddress, ...names]);
       const cluster = node.appliedRows()?.cluster();
       if (cluster !== undefined && credentials !== undefined) {
         return { subject, certificate: await this.#getSwarmCertificate(cluster, subject, credentials) };
@@ -203,8 +206,7 @@ const notInSwarmMessage =
   "this node is not part of a swarm: create or join a swarm, or start skeind with --tlscert and --tlskey";
 
 /** Returns the names and addresses that clients may use to connect to this host. */
-function listServerNames(extraNames: readonly string[]): ServerNames {
-  const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+function listServerNames(hostAddresses: readonly string[], extraNames: readonly string[]): ServerNames {
   // Skip link-local addresses. They change with every container, and a certificate cannot say which interface they
   // belong to.
   const stableAddresses = hostAddresses.filter((address) => !/^fe[89ab]/i.test(address));

@@ -1,4 +1,5 @@
 import type { NetworkInterfaceInfo } from "node:os";
+import { networkInterfaces } from "node:os";
 import { expect, test } from "vitest";
 import { listHostNetworks } from "./networks.ts";
 
@@ -27,5 +28,5 @@ test("includes the networks of NICs and tunnels, but not container networks", ()
 });
 
 test("lists this host's networks without failing", () => {
-  expect(listHostNetworks().every((network) => /^[\d.]+\/\d+$/.test(network))).toBe(true);
+  expect(listHostNetworks(networkInterfaces()).every((network) => /^[\d.]+\/\d+$/.test(network))).toBe(true);
 });

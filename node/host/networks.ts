@@ -1,4 +1,4 @@
-import { networkInterfaces } from "node:os";
+import type { NetworkInterfaceInfo } from "node:os";
 import { formatSubnet, parseInterface, stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { linkNames } from "../../overlay-net/links/names.ts";
 
@@ -9,7 +9,9 @@ import { linkNames } from "../../overlay-net/links/names.ts";
 const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
 
 /** Returns the sorted IPv4 networks that this host is attached to, such as "10.0.5.0/24". See NodeDescription. */
-export function listHostNetworks(interfaces = networkInterfaces()): readonly string[] {
+export function listHostNetworks(
+  interfaces: NodeJS.Dict<readonly Pick<NetworkInterfaceInfo, "family" | "internal" | "cidr">[]>,
+): readonly string[] {
   const addresses = Object.entries(interfaces)
     .filter(([name]) => !containerInterfaces.test(name))
     .flatMap(([, found = []]) => found)

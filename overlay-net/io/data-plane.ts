@@ -74,7 +74,7 @@ export interface DataPlaneOptions {
 /** This node's data plane: VXLANs, nftables rules, the DNS resolver and the Docker network driver. */
 export interface DataPlane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
-  readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
+  readonly underlay: Pick<Underlay, "link" | "ownMtu" | "onOwnMtu">;
   readonly meshReach: Pick<MeshReachabilityMonitor, "reach" | "onChange">;
   readonly prober: Pick<Prober, "health" | "onHealth" | "onUnresponsiveBackends">;
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
@@ -436,6 +436,7 @@ class KernelDataPlane implements DataPlane {
     await this.#subnetRoutes.apply(this.#desired);
     if (this.encryption.isDue()) await this.#reconciler.request();
     const changes = await this.#watch.pollChanges(this.underlay.link.last);
+    if (changes.network) await this.underlay.link.refresh();
     this.underlay.check(this.#desired, changes.network);
     this.#forwarding.recordChanges(changes);
     void this.meshReach.check(this.#desired); // Never rejects.

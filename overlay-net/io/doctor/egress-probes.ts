@@ -1,10 +1,10 @@
 import { lookup } from "node:dns/promises";
-import { networkInterfaces } from "node:os";
 import { assertPresent } from "../../../base/assert.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../base/ip/address.ts";
 import type { Destination, ProbeResult } from "../../../model/network/doctor.ts";
 import { joinHostPort } from "../../../model/network/host-port.ts";
+import { type Interfaces, listInterfaces } from "../kernel/interfaces.ts";
 import { connectTo, countAddresses, runProbe } from "./probes.ts";
 
 const lookupTimeoutMs = 10_000;
@@ -24,8 +24,9 @@ export async function probeEgress(
     nameservers.map((subject) => runProbe({ kind: "nameserver", subject }, () => countAddresses("", subject))),
   );
   if (target !== undefined) return [...nameserverResults, await probeTarget(target, namespace, family)];
+  const interfaces = await listInterfaces();
   const subject = nameserverResults.find(
-    (result) => result.failure === undefined && isRemoteAddress(result.subject),
+    (result) => result.failure === undefined && isRemoteAddress(interfaces, result.subject),
   )?.subject;
   if (subject === undefined) return nameserverResults;
   return [
@@ -64,7 +65,7 @@ async function resolveAddress(name: string, family: IpFamily): Promise<string> {
     : (await abortable(lookup(name, family), AbortSignal.timeout(lookupTimeoutMs))).address;
 }
 
-function isRemoteAddress(address: string): boolean {
-  const isHostAddress = Object.values(networkInterfaces()).some((rows) => rows?.some((row) => row.address === address));
+function isRemoteAddress(interfaces: Interfaces, address: string): boolean {
+  const isHostAddress = Object.values(interfaces).some((rows) => rows?.some((row) => row.address === address));
   return isIpv4(address) && !address.startsWith("127.") && !isHostAddress;
 }

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { isHostAddress, isIpv4 } from "../../../base/ip/address.ts";
+import { type Interfaces, listInterfaces } from "../kernel/interfaces.ts";
 
 /** The names of all interfaces in the host's namespace. */
 export function listHostLinks(): readonly string[] {
@@ -12,6 +13,7 @@ const defaultMtu = 1_500;
 /** The interface that this node uses to reach other nodes. */
 export class UnderlayLink {
   #address: string | undefined;
+  #interfaces: Interfaces = {};
   #name = "";
   #mtu = defaultMtu;
 
@@ -25,23 +27,23 @@ export class UnderlayLink {
    * has no carrier.
    */
   getMtu(address: string): number {
-    // Cache the interface, because this method runs on every change and listing all interfaces takes milliseconds.
-    if (this.#address !== address) {
-      const name = findLinkByAddress(address);
-      if (name === undefined) return this.#name === "" ? getMtuBehindNat() : this.#mtu;
-      [this.#address, this.#name] = [address, name];
-    }
+    // Only the first call for an address may block. `refresh` keeps the list current afterwards.
+    if (this.#address !== address) [this.#address, this.#interfaces] = [address, networkInterfaces()];
+    const name = findLinkByAddress(this.#interfaces, address);
+    if (name === undefined) return this.#name === "" ? getMtuBehindNat() : this.#mtu;
+    this.#name = name;
     try {
-      this.#mtu = Number(readFileSync(`/sys/class/net/${this.#name}/mtu`, "utf8"));
+      this.#mtu = Number(readFileSync(`/sys/class/net/${name}/mtu`, "utf8"));
     } catch {
-      this.invalidate(); // The interface was removed.
+      // The interface was removed.
     }
     return this.#mtu;
   }
 
-  /** Call this when interfaces or addresses have changed. */
-  invalidate(): void {
-    this.#address = undefined;
+  /** Call this when interfaces or addresses may have changed. */
+  async refresh(): Promise<Interfaces> {
+    this.#interfaces = await listInterfaces();
+    return this.#interfaces;
   }
 }
 
@@ -49,9 +51,9 @@ export class UnderlayLink {
  * If the host is behind NAT, returns the IPv4 address of the interface that has the default route. The host is behind
  * NAT if none of its interfaces has the data path address.
  */
-export function getAddressBehindNat(dataPathAddress: string): string | undefined {
-  if (!isIpv4(dataPathAddress) || findLinkByAddress(dataPathAddress) !== undefined) return undefined;
-  const rows = networkInterfaces()[getDefaultRouteLink() ?? ""] ?? [];
+export function getAddressBehindNat(interfaces: Interfaces, dataPathAddress: string): string | undefined {
+  if (!isIpv4(dataPathAddress) || findLinkByAddress(interfaces, dataPathAddress) !== undefined) return undefined;
+  const rows = interfaces[getDefaultRouteLink() ?? ""] ?? [];
   return rows.find(({ address }) => isIpv4(address) && isHostAddress(address))?.address;
 }
 
@@ -76,8 +78,9 @@ function getDefaultRouteLink(): string | undefined {
   return rows.find((row) => row[1] === "00000000" && row[7] === "00000000")?.[0];
 }
 
-function findLinkByAddress(address: string): string | undefined {
-  const interfaces = Object.entries(networkInterfaces());
+function findLinkByAddress(interfaces: Interfaces, address: string): string | undefined {
   // An interface alias has a name such as "eth0:1".
-  return interfaces.find(([, rows]) => rows?.some((row) => row.address === address))?.[0].split(":")[0];
+  return Object.entries(interfaces)
+    .find(([, rows]) => rows?.some((row) => row.address === address))?.[0]
+    .split(":")[0];
 }

@@ -69,6 +69,10 @@ export const libc = lazy(() => {
     ioctl: lib.func<[number, number, Uint8Array], number>(
       "int ioctl(int socket, unsigned long request, _Inout_ uint8_t *value)",
     ),
+    getInterfaces: lib.func<[Uint8Array], number>("int getifaddrs(_Out_ uint8_t *list)"),
+    freeInterfaces: lib.func<[bigint], void>("void freeifaddrs(uintptr_t list)"),
+    copy: lib.func<[Uint8Array, bigint, number], void>("void memcpy(_Out_ uint8_t *to, uintptr_t from, size_t size)"),
+    stringLength: lib.func<[bigint], number>("size_t strlen(uintptr_t text)"),
     close: lib.func<[number], number>("int close(int file)"),
     syscall: lib.func<[number, number, number, number], number>(
       "long syscall(long number, long first, long second, long third)",
@@ -80,6 +84,17 @@ export const libc = lazy(() => {
     unmount: lib.func<[string, number], number>("int umount2(const char *path, int flags)"),
   };
 });
+
+/** Copies memory that a C function has allocated. */
+export function readMemory(pointer: bigint, length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  libc().copy(bytes, pointer, length);
+  return bytes;
+}
+
+export function readString(pointer: bigint): string {
+  return new TextDecoder().decode(readMemory(pointer, libc().stringLength(pointer)));
+}
 
 const nftables = lazy(() => {
   const lib = loadLibrary("libnftables.so.1");

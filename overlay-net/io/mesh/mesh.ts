@@ -1,4 +1,3 @@
-import { networkInterfaces } from "node:os";
 import { getFamily } from "../../../base/ip/address.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import { legacyMac } from "../../compat/reply-path.ts";
@@ -30,6 +29,7 @@ import { buildZoneRules, zoneTable } from "../../nft/zone-rules.ts";
 import { LegacyReplyPath } from "../compat/reply-path.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
+import { listInterfaces } from "../kernel/interfaces.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { OptionalTable } from "../nft/optional-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
@@ -188,7 +188,7 @@ export class Mesh {
     });
     const udpPorts = JSON.stringify(desired.ports.filter((port) => port.protocol === "udp"));
     if (this.#udpPorts === udpPorts) return;
-    await deleteFlows(this.#options.host, createStaleHostFlowFilter(desired, listHostAddresses()));
+    await deleteFlows(this.#options.host, createStaleHostFlowFilter(desired, await listHostAddresses()));
     this.#udpPorts = udpPorts;
   }
 
@@ -217,6 +217,6 @@ export class Mesh {
   }
 }
 
-function listHostAddresses(): ReadonlySet<string> {
-  return new Set(Object.values(networkInterfaces()).flatMap((rows = []) => rows.map(({ address }) => address)));
+async function listHostAddresses(): Promise<ReadonlySet<string>> {
+  return new Set(Object.values(await listInterfaces()).flatMap((rows = []) => rows.map(({ address }) => address)));
 }

@@ -74,7 +74,6 @@ export class Underlay {
    * have changed.
    */
   check(desired: DesiredDataPlane, hasNetworkChanged: boolean): void {
-    if (hasNetworkChanged) this.link.invalidate();
     this.#needsRecheck ||= hasNetworkChanged;
     const now = performance.now();
     if (
