@@ -9,7 +9,7 @@ import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
-import { getServingService, isReplica } from "../../model/release/hold.ts";
+import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import {
   compareStates,
@@ -219,7 +219,10 @@ function checkTaskCounts(state: State, service: Service): void {
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
     const moved = live.filter((task) => replacesLiveTask(state, task, live)).length;
     assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
-    const isHandedOver = current > 0 && updateOrder(service) !== "start-first" && !isAtMinimum;
+    // A held update leaves the unfinished replacements of the previous update as they are, whatever its own order.
+    const previous = isHeld(service) ? getRequestedService(service).previousSpec : undefined;
+    const orders = [updateOrder(service), previous && getUpdateOrder(previous, previous.UpdateConfig)];
+    const isHandedOver = current > 0 && !orders.includes("start-first") && !isAtMinimum;
     const most = (isHandedOver ? 1 : 2) + moved + more;
     assertInvariant(
       running <= most,

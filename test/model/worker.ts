@@ -65,6 +65,7 @@ export class Worker {
       this.#containers.delete(id);
       this.#origins.delete(id);
       this.#exited.delete(id);
+      this.#restarts.delete(id);
       this.onContainerChange(item, "remove");
     }
     for (const item of this.#assignedTasks()) if (!this.#origins.has(item.id)) this.#origins.set(item.id, item);

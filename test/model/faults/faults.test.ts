@@ -65,3 +65,20 @@ test("places a pending task on the manager once the only other node has lost its
   const setup = ["join w1", "availability w1 pause", "network back", "describe m1 mesh=none"];
   expect(await findViolation([...setup, "create a network=back", "describe w1 mesh=none"], {})).toBeUndefined();
 });
+
+test.each([
+  [
+    "a state restore brings back a task that was restarted without a leader, and then removed",
+    `work; admin create shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=3 skein.volume-move=on image=current;
+    start-unreported m1; crash m1; save-state;
+    ci deploy shop_shards volume=shop_shard{{.Task.Slot}}:/data replicas=2 release=false; restore-state`,
+  ],
+  [
+    "a held stop-first update follows an unfinished start-first update",
+    `join w1; join w3; impair m1 hang; admin deploy shop_web replicas=2 skein.canary=1 order=start-first image=current;
+    impair w1 isolated; ci deploy shop_web replicas=2 order=start-first image=app:1; work; impair w3 hang; wait 16000;
+    ci deploy shop_web replicas=3 skein.canary=1 skein.min-available=1 image=digest release=true`,
+  ],
+])("upholds all invariants when %s", async (_, history) => {
+  expect(await findViolation(history.split(/;\s+/), { hasStorage: true })).toBeUndefined();
+});
