@@ -39,9 +39,9 @@ export function markUnreachableTasks(
  * - The oldest running task on a reachable node.
  * - Any task that was created to replace that task.
  * - Older tasks that are still `away`, because they take precedence if their node returns.
- * - Tasks whose spec version differs from the version of the oldest running task.
+ * - Tasks whose spec differs from the spec of the oldest running task. Two spec versions can both be up to date.
  */
-export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
+export function findSurplusTasks(tasks: readonly Task[], isUpToDate: (task: Task) => boolean): readonly Task[] {
   const liveTasks = tasks.filter((task) => !isTerminal(task));
   const survivor = liveTasks.find((task) => task.status.state === "running" && task.away === undefined);
   if (survivor === undefined) return [];
@@ -49,7 +49,9 @@ export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
     ...liveTasks.filter((task) => task !== survivor && task.away === undefined),
     ...getNewerUnreachableTasks(liveTasks, survivor),
   ];
-  return candidates.filter((task) => task.specVersion === survivor.specVersion && task.replaces !== survivor.id);
+  const hasSameSpec = (task: Task): boolean =>
+    task.specVersion === survivor.specVersion || (isUpToDate(task) && isUpToDate(survivor));
+  return candidates.filter((task) => hasSameSpec(task) && task.replaces !== survivor.id);
 }
 
 function getNewerUnreachableTasks(liveTasks: readonly Task[], survivor: Task): readonly Task[] {

@@ -23,6 +23,7 @@ import {
   type ReplacementReason,
   type TaskEvaluation,
 } from "./loss.ts";
+import { isOutdated } from "./outdated.ts";
 import { getStartRetry } from "./start-retry.ts";
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./stopping.ts";
 
@@ -41,11 +42,13 @@ export function repairSlot(
   // task is kept and its replacement is stopped.
   const [ended, staying] = [evaluations.filter(mustStop), evaluations.filter((candidate) => !mustStop(candidate))];
   const unreachableActions = markUnreachableTasks(staying);
+  const isUpToDate = (task: Task): boolean => !isOutdated(task, service, context.view);
+  const stayingTasks = staying.map(({ task }) => task);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
     unreachableActions.length > 0
       ? []
-      : findSurplusTasks(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
+      : findSurplusTasks(stayingTasks, isUpToDate).filter((task) => disruptionBudget.take([task]));
   const actions = [
     ...unreachableActions,
     ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown"),
