@@ -26,7 +26,13 @@ import {
 } from "../../model/volume/copy-state.ts";
 import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
-import { createUserLookup, findMountingTasks, isReportAwaited, isUsedByService } from "../volume/copies.ts";
+import {
+  createUserLookup,
+  findMountingTasks,
+  isDataNeeded,
+  isReportAwaited,
+  isUsedByService,
+} from "../volume/copies.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**
@@ -101,7 +107,7 @@ function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial =
     return;
   }
   // Keep the record of lost data, because the service would otherwise start with an empty volume.
-  const isNeeded = copy.content === "data" && mayHoldLocalData(copy) && isUsedByService(draft, copy);
+  const isNeeded = copy.content === "data" && mayHoldLocalData(copy) && isDataNeeded(draft, copy);
   if (!isNeeded) applyCopyEvent(draft, copy, { kind: "drop" });
   else if (!isDeletedCopy(copy)) applyCopyEvent(draft, copy, { kind: "delete" });
 }
@@ -123,19 +129,27 @@ function classifyReport(
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
   if (!isEmpty || !mayHoldLocalData(before)) return report;
   if (belongsToOtherStore(before, volume.storeId)) return undefined;
-  if (before.isUnmounted === true && before.content === "data" && isUsedByService(draft, before))
+  if (before.isUnmounted === true && before.content === "data" && isDataNeeded(draft, before))
     return { kind: "blank-disk" };
   // The volume was not lost if a task runs on it. The report that lacked the volume was sent before a move or a restore
   // created the volume, or while the worker recreated the volume with other options.
-  const isLost =
-    isDeletedCopy(before) && findMountingTasks(draft, before).every(({ status }) => status.state !== "running");
-  return isLost ? undefined : report;
+  const isIdle = findMountingTasks(draft, before).every(({ status }) => status.state !== "running");
+  // After a state restore, a task can be recorded as running although the node has no such container.
+  if (wasRecreated(draft, before, volume) && (isIdle || volume.content === "empty"))
+    return isDeletedCopy(before) ? undefined : { kind: "delete" };
+  return isDeletedCopy(before) && isIdle ? undefined : report;
+}
+
+/** Whether a volume with needed data was deleted and created again, possibly without any report in between. */
+function wasRecreated(draft: Draft, before: Volume, { directoryId }: ReportedVolume): boolean {
+  const isOtherDirectory = directoryId !== undefined && (before.directoryId ?? directoryId) !== directoryId;
+  return isOtherDirectory && before.content === "data" && isDataNeeded(draft, before);
 }
 
 /** A copy that a move or a restore has just created can also appear as deleted, but it is then chosen or in use. */
 function isRefilledByUser(draft: Draft, copy: Volume): boolean {
   const isIdle = !isChosenCopy(copy) && findMountingTasks(draft, copy).length === 0;
-  return isDeletedCopy(copy) && isIdle && mayHoldLocalData(copy) && isUsedByService(draft, copy);
+  return isDeletedCopy(copy) && isIdle && mayHoldLocalData(copy) && isDataNeeded(draft, copy);
 }
 
 /** Later decisions count up from a mark's time, so a node must not be able to use up the range of safe integers. */

@@ -28,8 +28,8 @@ import {
   getVolumeNames,
   getVolumeStoreBinding,
   inferCopies,
+  isDataNeeded,
   isDetached,
-  isUsedByService,
 } from "../volume/copies.ts";
 import { findMoveSource } from "../volume/move-checks.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
@@ -74,7 +74,7 @@ function updateCopiesForService(draft: Draft, service: Service, now: Instant): v
   if (!hadVolumes && service.removedAt === undefined) return;
   // Drop the records that exist only for the sake of a service, so that a new deployment starts fresh.
   for (const copy of draft.find("volume", "absent", "yes")) {
-    const isNeeded = isDeletedCopy(copy) ? isUsedByService(draft, copy) : service.removedAt === undefined;
+    const isNeeded = isDeletedCopy(copy) ? isDataNeeded(draft, copy) : service.removedAt === undefined;
     if (!isNeeded && (isDeletedCopy(copy) || createUserLookup(draft)(copy).length === 0))
       applyCopyEvent(draft, copy, { kind: "drop" });
   }

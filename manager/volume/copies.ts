@@ -14,7 +14,13 @@ import { type ConfiguredService, getMode, type Service } from "../../model/servi
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
-import { isDeletedCopy, isOutOfUse } from "../../model/volume/copy-state.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getSuccessorHost,
+  isDeletedCopy,
+  isOutOfUse,
+} from "../../model/volume/copy-state.ts";
 
 /**
  * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
@@ -184,6 +190,18 @@ export function isUsedByService(view: View, copy: Volume): boolean {
 }
 
 /**
+ * Whether tasks must wait if this copy is deleted, instead of starting with an empty volume. That is also the case for a
+ * new service while a move from the copy's node has left the data on its target.
+ */
+export function isDataNeeded(view: View, copy: Volume): boolean {
+  const hasMovedData = (other: Volume): boolean => {
+    const isKept = getOldCopy(other)?.why === "failed-move" && getSuccessorHost(other) === copy.hostname;
+    return (isKept || getReservation(other)?.from === copy.nodeId) && !isDetached(view, other);
+  };
+  return isUsedByService(view, copy) || [...view.volumesNamed(copy.name)].some(hasMovedData);
+}
+
+/**
  * Returns the fields that tie a task to the volume store and the volumes that its node currently reports. Returns
  * an empty object if the task's volumes do not affect placement.
  */
@@ -197,7 +215,9 @@ export function getVolumeStoreBinding(
   if (report === undefined) return {};
   const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
     const copy = view.volume(volumeId(nodeId, name));
-    return { name, hasData: copy?.content === "data" && !isOutOfUse(copy), decidedAt: copy?.decidedAt ?? 0 };
+    const hasData = copy?.content === "data" && !isOutOfUse(copy);
+    const directoryId = hasData ? copy.directoryId : undefined;
+    return { name, hasData, decidedAt: copy?.decidedAt ?? 0, ...(directoryId !== undefined && { directoryId }) };
   });
   return { volumeStoreId: report.storeId, expectedVolumes };
 }

@@ -201,6 +201,39 @@ test.each([false, true])("warns a new service about the copy of a failed move (c
 });
 
 test.each([
+  { steps: ["holds w1", "rm db", "work"], choice: "use data w2; use wal w2", node: "w2" },
+  { steps: ["rm db", "work", "holds w1"], choice: "use data w2; use wal w2", node: "w2" },
+  { steps: ["holds w1", "rm db", "work"], choice: "forget data w1; forget wal w1", node: "w1" },
+])("keeps a new service pending after a failed move and $steps, until $choice", ({ steps, choice, node }) => {
+  const { scenario, world, release } = loseSourceDuringSwitch();
+  const { spec } = world.state.serviceByName("db");
+  for (const line of ["revive w1", ...steps]) scenario.run(line);
+  for (const name of ["data", "wal"]) release(name, "modified");
+  world.mustRun({ kind: "createService", spec });
+  scenario.run("work");
+  const error = expect.stringMatching(/was deleted.*volume use data wal --node w2/);
+  expect([...world.state.tasks()]).toMatchObject([{ status: { state: "pending", error } }]);
+  for (const line of [...choice.split("; "), "work"]) scenario.run(line);
+  expect([...world.state.tasks()]).toMatchObject([{ nodeId: node, status: { state: "running" } }]);
+});
+
+test.each([
+  { directoryId: "a", state: "running" },
+  { directoryId: "b", state: "pending" },
+])("treats an empty volume as deleted only if it is a new directory (task: $state)", ({ directoryId, state }) => {
+  const scenario = startFirstTask();
+  const { world } = scenario;
+  const report = (volume) =>
+    world.mustRun({ kind: "reportVolumes", nodeId, inventory: { storeId: "m1", volumes: [volume] } });
+  scenario.run("work");
+  report({ name: "data", content: "data", directoryId: "a" });
+  for (const line of ["stop db", "work"]) scenario.run(line);
+  report({ name: "data", content: "empty", directoryId });
+  for (const line of ["start db", "work"]) scenario.run(line);
+  expect([...world.state.tasks()].at(-1).status.state).toBe(state);
+});
+
+test.each([
   { directoryId: "a", lostSource: undefined },
   { directoryId: "b", lostSource: "w1" },
 ])("detects whether the source was recreated between two reports (directory $directoryId)", (next) => {

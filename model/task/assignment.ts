@@ -104,6 +104,7 @@ export interface TaskItem {
     readonly name: string;
     readonly hasData: boolean;
     readonly decidedAt: number;
+    readonly directoryId?: string;
   }[];
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;

@@ -57,6 +57,8 @@ export interface Task {
     readonly hasData: boolean;
     /** See `Volume.decidedAt`. */
     readonly decidedAt: Instant;
+    /** See `Volume.directoryId`. */
+    readonly directoryId?: string;
   }[];
   /**
    * Set if the volume data of the task's slot was moved after this task had stopped. The value is the node that

@@ -79,6 +79,20 @@ test.each([
     impair w1 isolated; ci deploy shop_web replicas=2 order=start-first image=app:1; work; impair w3 hang; wait 16000;
     ci deploy shop_web replicas=3 skein.canary=1 skein.min-available=1 image=digest release=true`,
   ],
+  [
+    "a task returns from a down node, and its replacement has another version of the same spec",
+    `join w1; admin deploy shop_web replicas=2 constraint=node.hostname==w1; ci deploy shop_web replicas=3 release=false;
+    admin deploy shop_web replicas=2 constraint=node.hostname==w1; ci deploy shop_web replicas=3 release=false;
+    work; kill w1; revive w1; kill w1; revive w1; busy 124379`,
+  ],
+  [
+    "a state restore brings back a task whose volume was deleted and created again",
+    `join w1; join w3; admin create shop_db volume=blog_files:/data; work; save-state;
+    admin deploy shop_db volume=shop_data:/data constraint=node.hostname==w1; admin stop shop_db; work; delete w1;
+    ci run shop_db; work; admin deploy shop_db volume=blog_files:/data image=app:1 onfail=rollback;
+    busy 298043; busy 273677; busy 473952;
+    admin deploy shop_db volume=shop_data:/data constraint=node.hostname!=w2; restore-state`,
+  ],
 ])("upholds all invariants when %s", async (_, history) => {
   expect(await findViolation(history.split(/;\s+/), { hasStorage: true })).toBeUndefined();
 });

@@ -108,8 +108,9 @@ export class Storage {
     if (nodeId === "w1") this.#data.write(disk, "blog_files");
     worker.onContainerChange = (item, state) => this.#trackContainer(nodeId, item, state);
     worker.accepts = ({ expectedVolumes = [] }) =>
-      expectedVolumes.every(({ name, hasData, decidedAt }) => {
+      expectedVolumes.every(({ name, hasData, decidedAt, directoryId = disk.getDirectoryId(name) }) => {
         if (disk.unmounted.has(name)) return false;
+        if (directoryId !== disk.getDirectoryId(name) && disk.volumes.get(name) === 0) return false;
         const mark = disk.marks.get(name);
         return disk.volumes.has(name) ? mark?.isSuperseded !== true || mark.at <= decidedAt : !hasData;
       });
@@ -260,7 +261,7 @@ export class Storage {
   #trackContainer(nodeId: NodeId, item: TaskItem, state: TaskState): void {
     const disk = this.#getDisk(nodeId);
     const names = getVolumeNames(item, getTemplateNode(nodeId, undefined));
-    if (state === "ready") for (const name of names) disk.volumes.set(name, disk.volumes.get(name) ?? 0);
+    if (state === "ready") for (const name of names) if (!disk.volumes.has(name)) disk.recreate(name);
     if (state !== "starting" && state !== "running") {
       this.#containers.delete(item.id);
       disk.containers.delete(item.id);

@@ -164,6 +164,21 @@ test("rejects a task whose volume was deleted or superseded before the leader re
   await harness.untilState("t3", "running");
 });
 
+test.each([
+  { isRecreated: true, directory: "/nonexistent", state: "rejected" },
+  { isRecreated: false, directory: "/nonexistent", state: "running" },
+  { isRecreated: true, directory: import.meta.dirname, state: "running" },
+])("rejects a volume only if it is both new and empty (case %#: $state)", async ({ isRecreated, directory, state }) => {
+  await engine.createVolume("data", {});
+  const volume = await engine.volume("data");
+  vi.spyOn(engine, "volume").mockResolvedValue({ ...volume, directory });
+  const directoryId = isRecreated ? "earlier" : (await engine.volumeStore.find("data")).directoryId;
+  const expectedVolumes = [{ name: "data", hasData: true, decidedAt: 0, directoryId }];
+  harness.leader.assign(mounting("t1", undefined, { volumeStoreId: await engine.volumeStore.id(), expectedVolumes }));
+  await until("the result", () => ["rejected", "running"].includes(harness.leader.lastOf("t1")?.state));
+  expect(harness.leader.lastOf("t1")?.state).toBe(state);
+});
+
 test("rejects a task whose volume is deleted between the check and the creation of the container", async () => {
   await engine.createVolume("data", {});
   const create = engine.create.bind(engine);

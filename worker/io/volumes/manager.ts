@@ -8,6 +8,7 @@ import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
+import { inspectContent } from "../../engine/volumes/directory.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { recordDisk, requireDisk } from "../../engine/volumes/own-disk.ts";
 import { label } from "../../naming.ts";
@@ -146,9 +147,11 @@ export class VolumeManager {
       );
     }
     // The leader may have placed the task before it received this node's latest volume report.
-    for (const { name, decidedAt } of task.expectedVolumes ?? []) {
+    for (const { name, decidedAt, directoryId } of task.expectedVolumes ?? []) {
       const found = await this.#engine.volumeStore.find(name);
-      if (found === undefined && listRequiredVolumes(plan, task).includes(name))
+      const isRecreated = directoryId !== undefined && (found?.directoryId ?? directoryId) !== directoryId;
+      const isDeleted = found === undefined || (isRecreated && (await this.#isEmpty(name)));
+      if (isDeleted && listRequiredVolumes(plan, task).includes(name))
         throw precondition(`volume ${name} was deleted on node ${hostname}`);
       if (found?.mark?.isSuperseded === true && found.mark.at > decidedAt)
         throw precondition(`volume ${name} on node ${hostname} is an old copy`);
@@ -164,6 +167,11 @@ export class VolumeManager {
           `volume ${name} is still used by a task from before the host rejoined, which is stopping`,
         );
     }
+  }
+
+  async #isEmpty(name: string): Promise<boolean> {
+    const volume = await this.#engine.volume(name);
+    return volume === undefined || (await inspectContent(volume)) !== "data";
   }
 
   /** No manager can stop this container. It is kept afterwards, because it may have data outside its volumes. */
