@@ -81,7 +81,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
       problems.push(...checkVersion(machine, catalog, nodes));
     } else if (isClusterKnown && findNode(machine) === undefined) {
       problems.push(
-        `${machine.host.name}: the host is already a node of a Skein cluster. To use it here, run \`skein swarm leave\` on the host first`,
+        `${machine.host.name}: the host is already a node of a Skein cluster. If that cluster no longer needs it, run \`skein swarm leave --force\` on the host first`,
       );
     }
   }

@@ -82,7 +82,10 @@ async function readBackupKeys(
 function formatRestoreReport(result: RestoreResult): string {
   const { NodeID, Address, BackupCreatedAt, Services, SuspendedJobs, OtherNodes } = result;
   const replaced = OtherNodes.filter((node) => node.IsReplaced);
-  const otherNodes = OtherNodes.filter((node) => !node.IsReplaced);
+  // A single manager is a quorum, so it elects itself before it can be reconnected.
+  const [first, second] = OtherNodes.filter((node) => node.WasManager);
+  const onlyManager = second === undefined && first?.IsReplaced === false ? first : undefined;
+  const otherNodes = OtherNodes.filter((node) => !node.IsReplaced && node !== onlyManager);
   const managers = otherNodes.filter((node) => node.WasManager);
   const reconnect = `    skein swarm reconnect ${Address}`;
   const paragraphs = [
@@ -94,6 +97,9 @@ function formatRestoreReport(result: RestoreResult): string {
     managers.length > 0 &&
       `The previous managers (${formatNodeNames(managers)}) are now workers. Start and reconnect them one at a time. ` +
         'If a quorum of the previous managers starts before reconnecting, they will form a separate cluster. Use "skein node promote" to bring the cluster back to three managers.',
+    onlyManager !== undefined &&
+      `Warning: if the previous manager (${formatNodeNames([onlyManager])}) starts again, it continues as a separate cluster, with its own containers and data. ` +
+        "Unless this is a drill, keep clients away from it. If it returns, run this command on it, and then join it again:\n\n    skein swarm leave --force",
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&

@@ -11,7 +11,8 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
     return unavailableError(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
   if (!manager.hasLeader) {
     const noLeaderMessage =
-      "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
+      "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. " +
+      "If the other managers have removed this node, that copy is outdated: leave with `--force`, and join again. ";
     return unavailableError(`${intro}${noLeaderMessage}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
