@@ -60,23 +60,28 @@ async function prepareRemoval(
 ): Promise<Removal> {
   const standbyId = parseStorageName(name);
   if (standbyId !== undefined) return await prepareCopyRemoval(context.api, standbyId, query);
-  const path = getVolumePath(name);
   return {
-    effects: await fetchEffects(context, path, { ...query, action: "remove" }),
-    run: () => context.api.delete(path, query).then(() => waitUntilRemoved(context, name, query.node)),
+    effects: await fetchEffects(context, getVolumePath(name), { ...query, action: "remove" }),
+    run: () => removeCopy(context, name, query),
   };
 }
 
-/** Until the node has reported the removal, the copy still blocks a move to that node. */
-function waitUntilRemoved(context: Context, name: string, node: string): Promise<void> {
+/** Waits until the node has reported the removal, because the copy blocks a move to that node until then. */
+async function removeCopy(context: Context, name: string, query: CopyQuery & { readonly node: string }): Promise<void> {
+  const { node } = query;
+  const fetchCopy = async (): Promise<VolumeCopy | undefined> =>
+    (await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node })).find(({ Name }) => Name === name);
+  const before = await fetchCopy();
+  await context.api.delete(getVolumePath(name), query);
   const poll = async () => {
-    const copies = await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
-    return copies.some(({ Name }) => Name === name) ? {} : { done: { result: undefined } };
+    const copy = await fetchCopy();
+    // A move that was waiting for the removal can put a new copy on the node between two polls.
+    return copy !== undefined && copy.State === before?.State ? {} : { done: { result: undefined } };
   };
   const onExpiry = (): never => {
     throw new CliError(
       `node ${node} has not confirmed the removal of volume ${name}: check "skein volume ls", and retry`,
     );
   };
-  return waitFor(context, poll, { timeout: { ms: reportTimeoutMs, onExpiry } });
+  await waitFor(context, poll, { timeout: { ms: reportTimeoutMs, onExpiry } });
 }

@@ -92,7 +92,11 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
 
 /** Returns the advice for a copy that is in the way. */
 export function formatRemoveCopyHint(copy: Volume): string {
-  const hint = `if its data is not needed, run "skein volume rm ${copy.name} --node ${copy.hostname}"`;
+  const target = `${copy.name} --node ${copy.hostname}`;
+  // For example, the copy is on a host that has rejoined after a state restore.
+  if (mayHoldLocalData(copy))
+    return `it may have writes that no other copy has, so check it with "skein volume export ${target}"; if its data is not needed, run "skein volume forget ${target}" and "skein volume rm ${target}"`;
+  const hint = `if its data is not needed, run "skein volume rm ${target}"`;
   return isPermanentOldCopy(copy)
     ? `${hint} (this copy may be the only record of the last writes before the switch to ${getSuccessorHost(copy)})`
     : hint;
