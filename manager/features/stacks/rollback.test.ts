@@ -238,6 +238,13 @@ describe("atomic deploy", () => {
     expect(Warnings.join()).toMatch(/revision 4 has already rolled back .* --to 1 shop/);
   });
 
+  test("does not make a manual rollback recommend a version that a user has rolled back", async () => {
+    for (const tag of [0, 1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+    await rollBack();
+    await cluster.deploy({ web: "image=web:bad" }, { Atomic: true });
+    expect((await rollBack()).Warnings.join()).toContain("--to 1 shop");
+  });
+
   test("does not undo a manual fix for the stuck revision", async () => {
     await cluster.deploy({ web: "" });
     await cluster.admin.deploy({ web: "image=web:hang" }, { Atomic: true });

@@ -121,7 +121,7 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
   const { stack, revision } = last;
   const toCommand = (deploy: Deploy): string => `skein stack rollback --to ${deploy.revision.number} ${stack}`;
   if (revision.number === target.revision.number) {
-    const previous = findPreviousVersion(deploys);
+    const previous = findPreviousVersion(deploys.filter((deploy) => !wasRolledBack(deploy, deploys)));
     const hint = previous === undefined ? "" : `. To restore an older version, run: ${toCommand(previous)}`;
     return [`revision ${revision.number} has already rolled back the latest deploy${hint}`];
   }
@@ -137,6 +137,11 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
       );
   }
   return [];
+}
+
+/** Whether a later rollback has returned to an earlier revision. Such a deploy is probably broken, despite its success. */
+function wasRolledBack({ revision: { number } }: Deploy, deploys: readonly Deploy[]): boolean {
+  return deploys.some(({ revision }) => revision.number > number && (revision.rollbackTo ?? number) < number);
 }
 
 /** Throws if a user has removed a file, such as a leaked secret. Returns a warning for each file that was created again. */
