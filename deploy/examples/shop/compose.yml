@@ -1,4 +1,4 @@
-name: shop
+name: ${STACK:-shop}
 
 services:
   web:
