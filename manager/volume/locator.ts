@@ -13,6 +13,7 @@ import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
   getCopyState,
   isChosenCopy,
+  isDeletedCopy,
   isOutdatedCopy,
   isOutOfUse,
   mayHoldLocalData,
@@ -26,6 +27,7 @@ import {
   getNextTask,
   getTemplateNode,
   getVolumeNames,
+  getVolumeNode,
   isDetached,
   isReportAwaited,
 } from "./copies.ts";
@@ -259,9 +261,13 @@ export class VolumeLocator {
     const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
     const volumeNodes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
+    // A task that the scheduler has merely sent to the node of a deleted copy will be rejected there.
+    const deletedOn = new Set(copies.filter(isDeletedCopy).map(({ nodeId }) => nodeId));
+    const willBeRejected = (task: Task): boolean =>
+      task.nodeId !== undefined && deletedOn.has(task.nodeId) && getVolumeNode(task) === undefined;
     const claimedNodeIds = new Set([
       ...volumeNodes.map(([, nodeId]) => nodeId),
-      ...tasks.flatMap((task) => getClaimedNodeIds(task, isOtherSlot)),
+      ...tasks.flatMap((task) => (willBeRejected(task) ? [] : getClaimedNodeIds(task, isOtherSlot))),
     ]);
     const freeCopies = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>

@@ -64,6 +64,10 @@ test.each([
     "a copy is deleted before its node has stored the choice, and is refilled",
     `${stop}; copy use m1; delete m1; work; copy refill; work`,
   ],
+  [
+    "the source of a move is recreated, and a new service has two replicas on its node",
+    "copy after-install recreate; admin move shop_db 1 w1; work; admin create shop_web volume=shop_data:/data:ro replicas=2 constraint=node.hostname==m1",
+  ],
   ["a user selects the copy right after abandoning it", "kill m1; copy forget m1; copy use m1"],
 ])("starts no task on the wrong data when %s", async (_, events) => {
   const history = `admin create shop_db volume=shop_data:/data; work; join w1; work; ${events}; admin start shop_db`;

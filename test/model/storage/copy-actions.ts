@@ -72,10 +72,11 @@ export class CopyActions {
     if (source === undefined || mistake === "") return;
     if (mistake === "write") for (const disk of [source, target]) this.#data.write(disk, name);
     else this.#data.delete(source, name);
-    if (mistake !== "recreate") return;
-    // The task may start on the new volume, but the installed copy is then the only copy of the earlier data.
+    if (mistake === "recreate" || mistake === "replace") source.recreate(name);
+    if (mistake !== "replace") return;
+    // The task may start on the new files, but the installed copy is then the only copy of the earlier data.
     this.#data.protect(target, name);
-    source.recreate(name);
+    this.#data.renumber(source, name);
     this.#data.choose(source, name);
   }
 
