@@ -21,7 +21,7 @@ export async function execInService(host: string, service: string, ...command: r
       return await engine(host, "exec", container, ...command);
     } catch (error) {
       // If the pause begins between the creation and the start of the exec, the CLI prints only the status code.
-      if (!/is paused|a paused container|has paused|upgrade to tcp, received 409/.test(getErrorMessage(error)))
+      if (!/is paused|a paused (container|state)|has paused|upgrade to tcp, received 409/.test(getErrorMessage(error)))
         throw error;
     }
   }
