@@ -196,17 +196,18 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
 
   test("lets the image cleaner remove unused images", async () => {
     const countImages = async (): Promise<number> => splitLines(await engine(other, "images", "-q")).length;
-    const before = await countImages();
+    const countRemovals = (): number =>
+      readFileSync(lab.host(other).skeinLog, "utf8").match(/removed an unused image/g)?.length ?? 0;
+    // The pull that ran out of space has already removed some images.
+    const [before, removedBefore] = [await countImages(), countRemovals()];
+    expect(before).toBeGreaterThan(1);
     await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", other);
     await docker("m1", "service", "rm", "app");
     await eventually("one container", async () => splitLines(await engine(other, "ps", "-aq")).length === 1);
     await restartAgent(other); // Restart skeind, because it removes unused images at startup.
     // Poll the log instead of the image list, because listing images fails while the containerd image store is removing
     // an image.
-    await eventually("the removals", async () => {
-      const removals = readFileSync(lab.host(other).skeinLog, "utf8").match(/removed an unused image/g);
-      return removals?.length === before - 1;
-    });
+    await eventually("the removals", async () => countRemovals() - removedBefore === before - 1);
     expect(await countImages()).toBe(1);
   });
 
