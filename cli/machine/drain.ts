@@ -1,6 +1,7 @@
 import { ApiError } from "../../client/api/api.ts";
 import type { Node, Outage, Service, Task } from "../../model/api/responses.ts";
 import type { ServiceMove } from "../../model/api/volume-responses.ts";
+import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getNodeName } from "./cluster.ts";
 import type { MaintenanceContext } from "./members.ts";
 import type { NodeApi } from "./node-api.ts";
@@ -29,15 +30,37 @@ export async function describeImmovableServices(cluster: NodeApi, node: Node): P
   });
 }
 
+/**
+ * Returns, by service ID, how many of the node's tasks have nowhere to go. A drain leaves some such tasks running, for
+ * example with start-first. Services with `skein.min-available` are left out, because that label must block the drain.
+ */
+export async function countImmovableTasks(cluster: NodeApi, node: Node): Promise<RunningTaskCounts> {
+  const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
+  const protectedIds = (await listServices(cluster))
+    .filter(({ Spec }) => Number.parseInt(Spec.Labels?.[minAvailableLabel] ?? "0", 10) > 0)
+    .map(({ ID }) => ID);
+  return new Map(
+    Services.filter(({ ServiceID }) => !protectedIds.includes(ServiceID)).map(({ ServiceID, Tasks, Moves }) => [
+      ServiceID,
+      Moves.reduce((left, move) => left - move.Tasks, Tasks),
+    ]),
+  );
+}
+
+/** Does not wait for the `immovable` tasks, unless they have been asked to stop. */
 export async function waitUntilDrained(
   { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
   node: Node,
+  immovable: RunningTaskCounts = new Map(),
 ): Promise<void> {
   const filters = encodeURIComponent(JSON.stringify({ node: { [node.ID]: true } }));
   const describeTasks = async (): Promise<string | undefined> => {
     const tasks = await cluster.get<readonly Task[]>(`/tasks?filters=${filters}`);
-    const ids = tasks.filter(({ Status }) => activeStates.includes(Status.State)).map(({ ServiceID }) => ServiceID);
+    const active = tasks.filter(({ Status }) => activeStates.includes(Status.State));
+    const ids = [...Map.groupBy(active, ({ ServiceID }) => ServiceID)].flatMap(([id, own]) =>
+      own.length <= (immovable.get(id) ?? 0) && own.every(({ DesiredState }) => DesiredState === "running") ? [] : [id],
+    );
     if (ids.length === 0) return undefined;
     const names = (await listServices(cluster)).filter(({ ID }) => ids.includes(ID)).map(({ Spec }) => Spec.Name);
     return `it still runs tasks of ${names.join(", ") || "a removed service"}. For the cause, run \`skein service explain\``;

@@ -239,6 +239,31 @@ describe("reboot", () => {
     expect(fleet.events).toContain("reboot w1");
   });
 
+  test.each([
+    { task: "has nowhere to go", DesiredState: "running", Moves: [], Labels: {}, reboots: true },
+    { task: "is stopping", DesiredState: "shutdown", Moves: [], Labels: {}, reboots: false },
+    { task: "can move", DesiredState: "running", Moves: [{ Tasks: 1 }], Labels: {}, reboots: false },
+    {
+      task: "is protected",
+      DesiredState: "running",
+      Moves: [],
+      Labels: { "skein.min-available": "50%" },
+      reboots: false,
+    },
+  ])("reboots the only server while a task that $task still runs: $reboots", async (given) => {
+    const { DesiredState, Moves, Labels, reboots } = given;
+    const fleet = new FakeFleet("m1");
+    const responses = {
+      services: [{ ID: "s", Spec: { Name: "web", Labels } }],
+      tasks: [{ ServiceID: "s", DesiredState, Status: { State: "running" } }],
+      outage: { Services: [{ ServiceID: "s", ServiceName: "web", Tasks: 1, Moves, Reasons: [] }] },
+    };
+    fleet.respond = (route) => responses[route.split("/").at(-1)];
+    const error = await rebootNodes({ ...fleet.maintenance(), names: ["m1"], allowQuorumLoss: true }).catch(String);
+    expect(fleet.events.includes("reboot m1")).toBe(reboots);
+    expect(error ?? "").toMatch(reboots ? /^$/ : /tasks of web[\s\S]*reboot --allow-quorum-loss m1/);
+  });
+
   test("refuses to reboot a manager when another manager is unreachable", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.server("m3").isOff = true;

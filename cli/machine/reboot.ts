@@ -2,6 +2,7 @@ import type { Node } from "../../model/api/responses.ts";
 import { throwIfProblems } from "./checks.ts";
 import { describeHealthProblem, isManager, listNodes, updateNode } from "./cluster.ts";
 import {
+  countImmovableTasks,
   countRunningTasks,
   describeImmovableServices,
   type RunningTaskCounts,
@@ -63,12 +64,13 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
 
   // Prefer the manager that will be rebooted last, because each request to a host that is rebooting has to time out.
   const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
+  const command = `skein machine reboot${request.allowQuorumLoss ? " --allow-quorum-loss" : ""}`;
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
       const remainingNames = members.slice(index).map(({ name }) => name);
       const runningTaskCounts = await runWithErrorHint(
         () =>
-          `To continue, run \`skein machine reboot ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
+          `To continue, run \`${command} ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
       // Leave this node out of the suggested command. The node is back in service, so including it would reboot it
@@ -76,7 +78,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
       const next = remainingNames.slice(1).join(" ");
       await runWithErrorHint(
         () =>
-          `${member.name} has rebooted. Repair the services${next === "" ? "" : `, and then run \`skein machine reboot ${next}\``}.`,
+          `${member.name} has rebooted. Repair the services${next === "" ? "" : `, and then run \`${command} ${next}\``}.`,
         () => waitForServices(request, cluster, runningTaskCounts),
       );
       session.log(`${member.name}: ready`);
@@ -105,6 +107,7 @@ async function rebootNode(
   const runningTaskCounts = readInterruptedReboot(node) === undefined ? await countRunningTasks(cluster) : "all";
 
   if ((await readBootId()) === bootId) {
+    const immovable = await countImmovableTasks(cluster, node);
     await lock.confirm();
     session.log(`${name}: draining`);
     await updateNode(cluster, node.ID, (spec) => ({
@@ -113,7 +116,7 @@ async function rebootNode(
       Labels: { ...spec.Labels, [rebootLabel]: `${availability} ${bootId}` },
     }));
     // A node that is down cannot report that its tasks have stopped.
-    if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
+    if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node, immovable);
     await waitUntilWithdrawn(request, cluster, node);
     await waitUntil(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
       findRestartQuorumProblem(await listNodes(cluster), node.ID, request.allowQuorumLoss),

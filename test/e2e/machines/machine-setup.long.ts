@@ -96,7 +96,13 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   await expect
     .poll(() => lab.sh("client", "ssh root@m1 docker ps"), { timeout: 60_000, interval: 1_000 })
     .toBeDefined();
+  // A drain does not stop this task, because no replacement can start.
+  const image = "$(skein service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' counter_redis)";
+  const placement = "--constraint node.hostname==m3 --update-order start-first --no-resolve-image";
+  await lab.sh("m2", `skein service create --quiet --name pinned ${placement} ${image}`);
   const output = await expectSuccess("reboot m1 m3");
+  expect(await lab.sh("m2", "skein service ls --filter name=pinned --format '{{.Replicas}}'")).toBe("1/1");
+  await lab.sh("m2", "skein service rm pinned");
   expect(output).not.toContain("m1: rebooting");
   expect(output).toMatch(
     /while m3 reboots, the tasks of service counter_redis cannot move to another node[\s\S]*m3: rebooting/,
