@@ -100,6 +100,7 @@ function formatRestoreReport(result: RestoreResult): string {
     onlyManager !== undefined &&
       `Warning: if the previous manager (${formatNodeNames([onlyManager])}) starts again, it continues as a separate cluster, with its own containers and data. ` +
         "Unless this is a drill, keep clients away from it. If it returns, run this command on it, and then join it again:\n\n    skein swarm leave --force",
+    !result.IsKnownAddress && 'On each workstation, point the context at this node with "skein context update".',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&
