@@ -16,6 +16,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { isLive } from "../../model/task/task.ts";
 import {
   getReservation,
+  getStandbyState,
   isChosenCopy,
   isChosenEmpty,
   isDeletedCopy,
@@ -143,7 +144,15 @@ function classifyReport(
 /** Whether a volume with needed data was deleted and created again, possibly without any report in between. */
 function wasRecreated(draft: Draft, before: Volume, { directoryId }: ReportedVolume): boolean {
   const isOtherDirectory = directoryId !== undefined && (before.directoryId ?? directoryId) !== directoryId;
-  return isOtherDirectory && before.content === "data" && isDataNeeded(draft, before);
+  if (!isOtherDirectory || before.content !== "data") return false;
+  // A switch to a standby copy on the same node creates the volume again, and so does undoing that switch.
+  const isBeingReplaced = [...draft.standbys()].some(
+    (standby) =>
+      standby.to === before.nodeId &&
+      standby.volumes.includes(before.name) &&
+      getStandbyState(standby) === "installing",
+  );
+  return !isBeingReplaced && isDataNeeded(draft, before);
 }
 
 /** A copy that a move or a restore has just created can also appear as deleted, but it is then chosen or in use. */
