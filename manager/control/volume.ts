@@ -60,6 +60,11 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
+  // The failover would make its own copy current too.
+  const isSwitching = ({ failover }: Service): boolean =>
+    failover?.state === "installing" && draft.standby(failover.standbyId)?.volumes.includes(name) === true;
+  if ([...draft.services()].some(isSwitching))
+    throw precondition(`a failover is switching volume ${name} to a standby copy: retry when it has ended`);
   if (
     existingCopy !== undefined &&
     getRestoredVolume(name) !== undefined &&

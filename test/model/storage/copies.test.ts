@@ -73,3 +73,10 @@ test.each([
   const history = `admin create shop_db volume=shop_data:/data; work; join w1; work; ${events}; admin start shop_db`;
   expect(await findViolation(history.split("; "), options)).toBeUndefined();
 });
+
+test("leaves one current copy when a user selects an old copy during a switch to the standby copy", async () => {
+  const history = `join w1; join w2; join w3; admin create shop_db volume=shop_data:/data skein.backup.to=offsite skein.standby=1h;
+    work; admin move shop_db 1 @other; work; kill @data; copy forget @data; admin select shop_db 1; copy use @spare; work;
+    admin create shop_tool volume=shop_data:/data`;
+  expect(await findViolation(history.split(/;\s+/), options)).toBeUndefined();
+});
