@@ -59,7 +59,8 @@ export async function expectServices(
   const stored = await lab.sh(db, "docker exec $(docker ps --quiet --filter name=app_db) redis-cli lrange log 0 -1");
   const values = new Set(stored.split("\n"));
   expect(acknowledged.filter((value) => !values.has(value))).toEqual([]);
-  await expectContainers();
+  // Without the temporary constraints, Skein may be spreading a service's replicas, which starts the new task first.
+  await vi.waitFor(expectContainers, { timeout: 120_000, interval: 1_000 });
   log(`The services run, and the database has all ${acknowledged.length} acknowledged writes`);
 }
 
