@@ -16,7 +16,6 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { isLive } from "../../model/task/task.ts";
 import {
   getReservation,
-  getStandbyState,
   isChosenCopy,
   isChosenEmpty,
   isDeletedCopy,
@@ -34,6 +33,7 @@ import {
   isReportAwaited,
   isUsedByService,
 } from "../volume/copies.ts";
+import { isBeingReplaced } from "../volume/recovery.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**
@@ -145,14 +145,7 @@ function classifyReport(
 function wasRecreated(draft: Draft, before: Volume, { directoryId }: ReportedVolume): boolean {
   const isOtherDirectory = directoryId !== undefined && (before.directoryId ?? directoryId) !== directoryId;
   if (!isOtherDirectory || before.content !== "data") return false;
-  // A switch to a standby copy on the same node creates the volume again, and so does undoing that switch.
-  const isBeingReplaced = [...draft.standbys()].some(
-    (standby) =>
-      standby.to === before.nodeId &&
-      standby.volumes.includes(before.name) &&
-      getStandbyState(standby) === "installing",
-  );
-  return !isBeingReplaced && isDataNeeded(draft, before);
+  return !isBeingReplaced(draft, before) && isDataNeeded(draft, before);
 }
 
 /** A copy that a move or a restore has just created can also appear as deleted, but it is then chosen or in use. */

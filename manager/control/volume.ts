@@ -32,7 +32,7 @@ import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
-import { describeNewerStandby, describeStandbyOf, findRecoveryHint } from "../volume/recovery.ts";
+import { describeNewerStandby, describeStandbyOf, findRecoveryHint, isFailingOver } from "../volume/recovery.ts";
 import { findReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
@@ -61,9 +61,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (getReservation(existingCopy) !== undefined) throw precondition(describeReservedCopy(name, hostname));
   // The failover would make its own copy current too.
-  const isSwitching = ({ failover }: Service): boolean =>
-    failover?.state === "installing" && draft.standby(failover.standbyId)?.volumes.includes(name) === true;
-  if ([...draft.services()].some(isSwitching))
+  if (isFailingOver(draft, name))
     throw precondition(`a failover is switching volume ${name} to a standby copy: retry when it has ended`);
   if (
     existingCopy !== undefined &&

@@ -216,3 +216,17 @@ export function findNewerStandbyHint(
   if (standby === undefined || getReservation(old) !== undefined) return undefined;
   return `for newer data, ${formatFailoverHint(serviceName, `${formatSlotFlag(view.service(serviceId), slot)} --copy ${standby.id}`)}`;
 }
+
+/** Whether a failover will make its standby copy the current copy of this volume. */
+export function isFailingOver(view: View, name: string): boolean {
+  return [...view.services()].some(
+    ({ failover }) => failover?.state === "installing" && view.standby(failover.standbyId)?.volumes.includes(name),
+  );
+}
+
+/** Whether a switch to a standby copy on the same node, or the undoing of that switch, creates this volume again. */
+export function isBeingReplaced(view: View, { name, nodeId }: Volume): boolean {
+  return [...view.standbys()].some(
+    (standby) => standby.to === nodeId && standby.volumes.includes(name) && getStandbyState(standby) === "installing",
+  );
+}
