@@ -16,7 +16,8 @@ export class VolumeCluster {
 
   async setUp(): Promise<void> {
     const manager = await this.start("m1");
-    await manager.request("POST", "/swarm/init", { Availability: "pause" });
+    const init = await manager.request("POST", "/swarm/init", { Availability: "pause" });
+    expect(init.status, JSON.stringify(init.body)).toBe(200);
     const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
     for (const name of ["w1", "w2"]) {
       const { request, node } = await this.start(name);
