@@ -14,6 +14,8 @@ export interface Path {
   readonly from: "task" | "outside";
   readonly client: "new" | "persistent" | "waiting" | "http" | "write";
   readonly service?: ServiceName;
+  /** The client tries the next address after a connection error, as libpq and Python do. Others use only the first. */
+  readonly triesAllAddresses?: true;
   /** Swarm has no routes, and needs IPVS for virtual IPs and published ports. */
   readonly isSkeinOnly?: true;
 }
@@ -23,6 +25,7 @@ export const paths: readonly Path[] = [
   { name: "route", from: "outside", client: "http", service: "web", isSkeinOnly: true },
   { name: "vip", from: "task", client: "new", service: "web", isSkeinOnly: true },
   { name: "dnsrr", from: "task", client: "new", service: "rr" },
+  { name: "dnsrr all", from: "task", client: "new", service: "rr", triesAllAddresses: true },
   { name: "solo", from: "task", client: "new", service: "solo" },
   { name: "solo open", from: "task", client: "persistent", service: "solo" },
   { name: "solo waiting", from: "task", client: "waiting", service: "solo" },

@@ -49,12 +49,22 @@ class Connection {
       });
   }
 
-  static async open({ from, service }: Path, signal: AbortSignal): Promise<Connection> {
+  static async open({ from, service, triesAllAddresses }: Path, signal: AbortSignal): Promise<Connection> {
     const name = assertPresent(service, "the path's service");
-    const socket = connect(
-      servicePorts[name],
-      from === "outside" ? options.entryAddress : await abortable(resolve(name), signal),
-    );
+    const addresses = from === "outside" ? [options.entryAddress] : await abortable(resolve(name), signal);
+    let failure: unknown = new Error(`${name} has no address`);
+    for (const address of triesAllAddresses ? addresses : addresses.slice(0, 1)) {
+      try {
+        return await Connection.#connect(address, servicePorts[name], signal);
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  static async #connect(address: string, port: number, signal: AbortSignal): Promise<Connection> {
+    const socket = connect(port, address);
     const connection = new Connection(socket.setNoDelay());
     await once(socket, "connect", { signal }).catch((error: unknown) => {
       socket.destroy();
@@ -72,11 +82,11 @@ class Connection {
   }
 }
 
-/** Queries the engine's resolver without a cache, and returns the first address. */
-async function resolve(name: string): Promise<string> {
+/** Queries the engine's resolver without a cache. */
+async function resolve(name: string): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: requestTimeoutMs, tries: 1 });
   resolver.setServers(["127.0.0.11"]);
-  return assertPresent((await resolver.resolve4(name))[0], `the address of ${name}`);
+  return await resolver.resolve4(name);
 }
 
 async function sendOnce(path: Path, command: string, expected: RegExp, signal: AbortSignal): Promise<void> {
