@@ -37,6 +37,11 @@ export interface DesiredDataPlane {
   readonly proxyBackends?: readonly string[];
   /** The addresses of fenced and lost tasks. Traffic to them is rejected, even on open connections. */
   readonly rejected?: readonly TaskAddress[];
+  /**
+   * The overlay addresses of avoided and removed tasks on unresponsive nodes. A direct connection to them is refused
+   * if its SYN gets no reply, so that a client with several addresses for a name tries the next one.
+   */
+  readonly unresponsive?: readonly TaskAddress[];
   /** The DNS resolver's port on the host. The data plane sets this field after the resolver's socket is bound. */
   readonly resolverPort?: number;
 }

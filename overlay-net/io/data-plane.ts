@@ -476,8 +476,7 @@ class KernelDataPlane implements DataPlane {
     if (this.#services?.desired !== desired) this.#services = { desired, byNetworks: new Map() };
     const networks = this.#getNetworks(sandbox);
     const { byNetworks } = this.#services;
-    const services =
-      byNetworks.get(networks.join()) ?? getVirtualServices(desired.networks, networks, desired.rejected);
+    const services = byNetworks.get(networks.join()) ?? getVirtualServices(desired.networks, networks, desired);
     byNetworks.set(networks.join(), services);
     return services;
   }

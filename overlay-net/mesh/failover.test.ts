@@ -78,13 +78,14 @@ function start() {
     const silent = new Map(silentMs === undefined ? [] : [[2, silentMs]]);
     const announcements = new Map([[2, { downTasks: [getTaskTag(getTaskId(announced))] }]]);
     const plan = failover.plan(assigned, assignments, { silent, announcements }, now);
-    const { ports, networks, rejected = [] } = plan.desired;
+    const { ports, networks, rejected = [], unresponsive = [] } = plan.desired;
     return {
       ...plan,
       used: [ports[0], networks.get(networkId)?.services[0]].map((item) =>
         item?.backends.map(({ taskId }) => taskId).join(),
       ),
       rejected: rejected.map(({ address }) => address),
+      unresponsive: unresponsive.map(({ address }) => address),
       actions: plan.actions.map((action) => `${action.do} ${action.address}`),
     };
   };
@@ -138,6 +139,24 @@ test.each<[string, Situation, readonly string[]]>([
   ["a lost task whose address this node reuses", { backends: [1], silentMs: silenceMs.lost, owner: 1 }, ["10.200.2.7"]],
 ])("decides which addresses to reject for %s", (_, situation, rejected) => {
   expect(start()(situation).rejected).toEqual(rejected);
+});
+
+test.each<[string, Situation, readonly string[]]>([
+  ["an avoided task on a silent node", { silentMs: silenceMs.unresponsive }, ["10.0.1.2"]],
+  ["a removed task on a silent node", { backends: [1], silentMs: silenceMs.unresponsive }, ["10.0.1.2"]],
+  ["the last task of a service", { backends: [2], silentMs: silenceMs.abandoned }, []],
+  ["a removed task on a responsive node", { backends: [1] }, []],
+  ["a task whose address is rejected", { backends: [1], silentMs: silenceMs.lost }, []],
+  ["a task whose address a peer reuses", { backends: [1], silentMs: silenceMs.unresponsive, owner: 3 }, []],
+])("decides whether to refuse new direct connections to %s", (_, situation, unresponsive) => {
+  expect(start()(situation).unresponsive).toEqual(unresponsive);
+});
+
+test("refuses new direct connections again after a reset, until the node responds", () => {
+  const next = start();
+  const steps = [0, 2_000, 4_000, 6_000].map((now) => next({ now, silentMs: silenceMs.abandoned }));
+  expect(steps.map(({ unresponsive }) => unresponsive)).toEqual([[], [], [], ["10.0.1.2"]]);
+  expect(next({ now: 7_000 }).unresponsive).toEqual([]);
 });
 
 test("repeats the challenge, and then releases a lost address", () => {

@@ -24,7 +24,7 @@ export interface PeerStates {
 /** An operation on the TCP connections to an address. */
 export interface ConnectionAction extends TaskAddress {
   /**
-   * - `rebalance` deletes the conntrack entries of unanswered SYNs, so that the next SYN selects another backend.
+   * - `rebalance` deletes the conntrack entries of unanswered, balanced SYNs, so that the next SYN selects another backend.
    * - `challenge` makes each client send an ACK. The response is a reset if the address is rejected, or if the task no
    *   longer has the connection. A working connection is not affected.
    * - `delete` deletes all conntrack entries, so that another backend resets a client that has missed the challenges.
@@ -33,7 +33,7 @@ export interface ConnectionAction extends TaskAddress {
 }
 
 export interface FailoverPlan {
-  /** The desired state without the failed backends, and with the lost addresses in `rejected`. */
+  /** The desired state without the failed backends, and with their addresses in `rejected` or `unresponsive`. */
   readonly desired: DesiredDataPlane;
   /** The actions to run once `desired` has been applied. */
   readonly actions: readonly ConnectionAction[];
@@ -100,12 +100,13 @@ export class BackendFailover {
       assigned.rejected ?? [],
       now,
     );
+    const unresponsive = this.#listUnresponsive(used, rejected);
     const records = [...this.#records.values()];
     const onLostNodes = records.filter(
       (record) => record.target.networkId === undefined && isSilentFor(silenceMs.lost, record),
     );
     return {
-      desired: rejected.length === 0 ? usable : { ...usable, rejected },
+      desired: rejected.length + unresponsive.length === 0 ? usable : { ...usable, rejected, unresponsive },
       actions: this.#actions.splice(0),
       backendNodes: new Set(records.map(({ nodeIndex }) => nodeIndex)),
       suspectNodes,
@@ -129,6 +130,14 @@ export class BackendFailover {
       previous.get(getAddressKey(target)) ?? now + replacedGraceMs;
     this.#replacedDeadlines = new Map(targets.map((target) => [getAddressKey(target), getDeadline(target)]));
     return targets.filter((target) => getDeadline(target) <= now);
+  }
+
+  /** Returns the overlay addresses on silent nodes that are neither used as a last resort nor rejected. */
+  #listUnresponsive(used: ReadonlyMap<string, Backend>, rejected: readonly TaskAddress[]): readonly TaskAddress[] {
+    const rejectedKeys = new Set(rejected.map(getAddressKey));
+    return [...this.#records].flatMap(([key, { state, target }]) =>
+      state === "silent" && target.networkId !== undefined && !used.has(key) && !rejectedKeys.has(key) ? target : [],
+    );
   }
 
   /** Returns the nodes of the backends that have been removed since the last call. */

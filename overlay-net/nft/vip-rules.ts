@@ -1,7 +1,7 @@
 import type { NetworkId } from "../../base/id.ts";
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
-import type { DesiredNetwork } from "../desired-state.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
 import { getBothFamilies } from "../mesh/backends.ts";
 import { buildDnatRules, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
@@ -36,10 +36,14 @@ function buildTable(family: IpFamily, services: readonly VirtualService[], isNew
   const { ip, type } = familyKeywords[family];
   const table = script`${ip} skein`;
   const servicesWithBackends = services.filter(({ backends }) => backends.length > 0);
-  const servicesWithoutBackends = services.filter(({ backends }) => backends.length === 0);
+  const formatSet = (set: RefusalSet): Script =>
+    formatElements(
+      services.flatMap((service) => (getRefusalSet(service) === set ? toAddressToken(service.address) : [])),
+    );
   const body = [
     script`map services { type ${type} : verdict; }`,
-    script`set empty { type ${type}; ${formatElements(servicesWithoutBackends.map(({ address }) => toAddressToken(address)))} }`,
+    script`set empty { type ${type}; ${formatSet("empty")} }`,
+    script`set unresponsive { type ${type}; ${formatSet("unresponsive")} }`,
     ...servicesWithBackends.map(
       (service) => script`chain ${getChainName(service)} { ${buildDnatRules(service.backends, service.isSticky)} }`,
     ),
@@ -52,7 +56,7 @@ function buildTable(family: IpFamily, services: readonly VirtualService[], isNew
   return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...serviceChainLines], "\n");
 }
 
-/** Builds the chains that look up packets in the map `services` and the set `empty`. */
+/** Builds the chains that look up packets in the map `services` and in the refusal sets. */
 export function buildBaseChains(family: IpFamily): readonly Script[] {
   const { ip } = familyKeywords[family];
   return [
@@ -64,6 +68,9 @@ export function buildBaseChains(family: IpFamily): readonly Script[] {
     script`  ${ip} daddr @empty ct state related accept`,
     script`  ${ip} daddr @empty meta l4proto tcp reject with tcp reset`,
     script`  ${ip} daddr @empty reject`,
+    // Only a repeated SYN has a confirmed entry. The first SYN passes, because the overlay may work although the probes
+    // on the mesh fail. A connection through a virtual IP is balanced again instead.
+    script`  ${ip} daddr @unresponsive tcp flags and (syn | ack) == syn ct status and (confirmed | dnat) == confirmed reject with tcp reset`,
     script`}`,
   ];
 }
@@ -72,23 +79,35 @@ export interface VirtualService {
   readonly address: string;
   readonly backends: readonly { readonly address: string }[];
   readonly isSticky?: true;
+  /** Set for a task address that refuses only the connections whose SYN got no reply. */
+  readonly isUnresponsive?: true;
+}
+
+export type RefusalSet = "empty" | "unresponsive";
+
+/** Returns the nftables set that contains the service's address, or undefined if the service has backends. */
+export function getRefusalSet({ backends, isUnresponsive }: VirtualService): RefusalSet | undefined {
+  if (backends.length > 0) return undefined;
+  return isUnresponsive ? "unresponsive" : "empty";
 }
 
 /**
- * The services that have a virtual IP on one of these networks. A rejected task address is listed as a service without
- * backends. The `refuse` chain runs after DNAT, so it rejects both direct and balanced traffic to that address.
+ * The services that have a virtual IP on one of these networks. A rejected or unresponsive task address is listed as a
+ * service without backends. The `refuse` chain runs after DNAT, so it sees both direct and balanced traffic.
  */
 export function getVirtualServices(
   networks: ReadonlyMap<NetworkId, DesiredNetwork>,
   attached: readonly NetworkId[],
-  rejected: readonly TaskAddress[] = [],
+  { rejected = [], unresponsive = [] }: Pick<DesiredDataPlane, "rejected" | "unresponsive"> = {},
 ): readonly VirtualService[] {
   return attached.flatMap((id) => {
     const network = networks.get(id);
     const services = network?.services ?? [];
-    const addresses = rejected.flatMap((target) => (target.networkId === id ? getBothFamilies(target, networks) : []));
+    const getAddresses = (targets: readonly TaskAddress[]): readonly string[] =>
+      targets.flatMap((target) => (target.networkId === id ? getBothFamilies(target, networks) : []));
     return [
-      ...addresses.map((address) => ({ address, backends: [] })),
+      ...getAddresses(rejected).map((address) => ({ address, backends: [] })),
+      ...getAddresses(unresponsive).map((address) => ({ address, backends: [], isUnresponsive: true as const })),
       ...[...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService),
     ];
   });

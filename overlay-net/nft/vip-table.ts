@@ -1,7 +1,7 @@
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import { defineTable, deleteTable, getStickyBuckets } from "./builders.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
-import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
+import { buildBaseChains, getRefusalSet, type RefusalSet, type VirtualService } from "./vip-rules.ts";
 
 /*
  * The nftables table that load-balances virtual IPs inside a container. An update changes only map elements, and there
@@ -20,6 +20,8 @@ interface VipEntry {
   /** The backend addresses from the assignment. They are used to detect that a service is unchanged. */
   readonly backends: string;
   readonly isSticky: boolean;
+  /** Set if there are no backends. */
+  readonly refusalSet?: RefusalSet;
   /** The backend's address for each slot number. */
   readonly slots: readonly string[];
 }
@@ -44,6 +46,9 @@ export function buildVipTable(services: readonly VirtualService[], previous?: Vi
 function buildEntry(service: VirtualService, previous: VipEntry | undefined): VipEntry {
   const addresses = service.backends.map(({ address }) => address);
   const [backends, isSticky] = [addresses.join(), service.isSticky === true && addresses.length > 1];
+  const refusalSet = getRefusalSet(service);
+  if (refusalSet !== undefined)
+    return previous?.refusalSet === refusalSet ? previous : { backends, isSticky, refusalSet, slots: [] };
   if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
   if (isSticky) return { backends, isSticky, slots: getStickyBuckets(service.backends).map(({ address }) => address) };
   const unplacedAddresses = new Set(addresses);
@@ -63,6 +68,7 @@ export function writeVipTable(table: VipTable, isNew: boolean): Script {
       script`map services { type ${type} : verdict; }`,
       script`map backends { typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr; }`,
       script`set empty { type ${type}; }`,
+      script`set unresponsive { type ${type}; }`,
       ...buildBaseChains(family),
     ];
     const name = script`${ip} skein`;
@@ -130,7 +136,8 @@ function findMissingElements(
 ): readonly NftElement[] {
   if (entry === undefined) return [];
   const key = toAddressToken(address);
-  if (entry.slots.length === 0) return other?.slots.length === 0 ? [] : [{ set: script`empty`, key }];
+  const { refusalSet } = entry;
+  if (refusalSet !== undefined) return other?.refusalSet === refusalSet ? [] : [{ set: token.id(refusalSet), key }];
   const slots = entry.slots.flatMap((backend, slot) =>
     other?.slots[slot] === backend
       ? []

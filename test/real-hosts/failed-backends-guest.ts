@@ -71,8 +71,12 @@ const control = await connectMany(virtualIp);
 control.socket.destroy();
 assert(control.count < 135, "connections succeed even without the retry rules");
 
+const refusingRules = buildVipRules([service, { address: dead, backends: [], isUnresponsive: true }]);
+await stack.nft(refusingRules);
+assert.match(String(await once(connect(80, dead), "error")), /ECONNREFUSED/);
+
 for (const [place, host, rules, rejectingRules] of [
-  ["container", virtualIp, buildVipRules([service]), buildVipRules([service, { address: live, backends: [] }])],
+  ["container", virtualIp, refusingRules, buildVipRules([service, { address: live, backends: [] }])],
   ["host", "10.200.1.1", buildHostRules(desired), buildHostRules({ ...desired, rejected: [{ address: live }] })],
 ] as const) {
   await stack.nft(rules);

@@ -51,8 +51,11 @@ async function runInSandbox(
       family,
       flows.filter((flow) => flow.hasReply && has("challenge", flow)),
     );
-    for (const flow of flows)
-      if (has("delete", flow) || (!flow.hasReply && has("rebalance", flow))) await stack.deleteFlow(flow);
+    for (const flow of flows) {
+      // A direct connection keeps its entry, which marks its next SYN as a repeated one.
+      const canRebalance = !flow.hasReply && flow.address !== flow.backend;
+      if (has("delete", flow) || (canRebalance && has("rebalance", flow))) await stack.deleteFlow(flow);
+    }
   } finally {
     await stack.close();
   }

@@ -86,6 +86,24 @@ test("sends traffic to all current backends, and no others, after each increment
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 
+test("refuses only the repeated SYN of a direct connection to an unresponsive task", async () => {
+  const [balanced, rejected] = [service("10.0.0.1", "10.1.0.1"), service("10.1.0.1")];
+  const unresponsive: VirtualService = { ...rejected, isUnresponsive: true };
+  const callWithOneLostSyn = (address: string): readonly string[] => {
+    const chain = "chain c { type filter hook input priority 0; tcp flags == syn numgen inc mod 1000 0 drop; }";
+    exec("nft", `table ip fault; delete table ip fault; table ip fault { ${chain}; }`);
+    return call(address);
+  };
+  exec("nft", buildVipRules([balanced, unresponsive]));
+  expect(callWithOneLostSyn("10.1.0.1")).toEqual(["10.1.0.1 ECONNREFUSED"]);
+  await apply(balanced, rejected);
+  expect(call("10.1.0.1")).toEqual(["ECONNREFUSED"]);
+  await apply(balanced, unresponsive);
+  expect(["10.0.0.1", "10.1.0.1"].flatMap(callWithOneLostSyn)).toEqual(["10.1.0.1", "10.1.0.1 ECONNREFUSED"]);
+  await apply(balanced);
+  expect(callWithOneLostSyn("10.1.0.1")).toEqual(["10.1.0.1"]);
+});
+
 test("keeps sticky clients on the same backends after an upgrade", async () => {
   const sticky = Array.from({ length: 4 }, (_, at): VirtualService => {
     const backends = Array.from({ length: 9 }, (_, task) => `10.${at + 1}.0.${task + 1}`);

@@ -61,6 +61,21 @@ export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluste
     await assertAllConnect(cluster);
   },
 
+  "refuses direct connections to a silent node, so that a dnsrr client tries the next address": async (cluster) => {
+    // Each client skips an address only after an error, and would repeat its SYN for two minutes.
+    const connectToAny = (hosts: string): Promise<string> =>
+      cluster.at.task1.sh(
+        `timeout 15 bash --norc -c 'for host in ${hosts}; do head -1 </dev/tcp/$host/80 && break; done' 2>/dev/null || :`,
+      );
+    const connectToBoth = async (): Promise<string> =>
+      (await Promise.all(["10.0.1.12 10.0.1.11", "fd60::c fd60::b"].map(connectToAny))).join("").replaceAll("\n", "");
+    await cut(cluster);
+    assert.equal(await connectToBoth(), "::ffff:10.0.1.11fd60::b");
+    await heal(cluster);
+    await waitForBackend(cluster, true);
+    assert.equal(await connectToBoth(), "::ffff:10.0.1.12fd60::c");
+  },
+
   "reaches a backend with a round-trip time of 2.5 seconds": async (cluster) => {
     // With many backends, a late SYN-ACK rarely matches the conntrack entry of a later attempt.
     const task = { taskId: asId<"task">("t2"), address: "10.200.2.10", hasIpv6: true } as const;
@@ -189,7 +204,7 @@ async function waitForBackend({ at }: NamespaceCluster, isUsed: boolean): Promis
   await until({ what: `task 2 to be ${isUsed ? "used" : "avoided"}`, timeoutMs: 60_000, everyMs: 300 }, async () => {
     const rules = await Promise.all([
       at.node1.sh("nft list chain ip6 skein-mesh port-tcp-8080"),
-      at.task1.sh("nft list table ip skein"),
+      at.task1.sh("nft list table ip skein | sed '/set unresponsive/,/}/d'"),
     ]);
     return rules.every((text) => /ac8:20a|10\.0\.1\.12/.test(text) === isUsed);
   });
