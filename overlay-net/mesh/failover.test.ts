@@ -178,6 +178,13 @@ test("resets the connections to a task that a quick reboot has ended", () => {
   expect(next({ backends: [1], owner: 0 }).rejected).toEqual(["10.0.1.2"]);
 });
 
+test("challenges the connections to a restarted task whose node was never silent", () => {
+  const next = start();
+  expect(next({ announced: 2 }).actions).toEqual([]);
+  expect(next({}).actions).toEqual(onTask2("challenge"));
+  expect(next({}).actions).toEqual([]);
+});
+
 test("watches the node of a removed backend for one more minute", () => {
   const next = start();
   expect(next({ backends: [1, 3] }).suspectNodes).toEqual(new Set([2]));

@@ -197,9 +197,12 @@ export class BackendFailover {
 
   #setState(record: BackendRecord, state: BackendRecord["state"]): void {
     if (record.state === state) return;
+    // A restarted task may have lost its connections in a reboot that was too short for its node to become silent.
+    const wasDown = record.state === "down";
     record.state = state;
     record.wasSilent ||= state === "silent";
-    if (record.wasSilent) this.#actions.push({ ...record.target, do: state === "silent" ? "rebalance" : "challenge" });
+    if (record.wasSilent || wasDown)
+      this.#actions.push({ ...record.target, do: state === "silent" ? "rebalance" : "challenge" });
   }
 
   #listKeys(state: BackendRecord["state"]): ReadonlySet<string> {
