@@ -114,7 +114,8 @@ function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): st
   }
   // Check the number of tasks per node only if there are no placement preferences. A preference to spread across racks
   // takes priority over node load. Because racks may differ in size, nodes may then have different numbers of tasks.
-  if (!isConstrained && getSpan(perNode.values()) > 1) faults.add("the node loads are uneven");
+  // Every service gets its first task before the others, and its later tasks avoid that node even if it has the lowest load.
+  if (!isConstrained && getSpan(perNode.values()) > 2) faults.add("the node loads are uneven");
   return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }
 
