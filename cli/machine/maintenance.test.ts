@@ -294,6 +294,16 @@ describe("rm", () => {
     expect(fleet.events).toEqual([]);
   });
 
+  test.each([
+    ["", "w1: the host at w1 has left the cluster, so w1 is probably an old entry"],
+    ["new", "w1: the host at w1 now has the node ID new, so w1 is probably an old entry"],
+  ])("explains an old entry whose host has the node ID %j, and leaves that host unchanged", async (nodeId, message) => {
+    const fleet = new FakeFleet("m1 w1");
+    fleet.server("w1").facts = { nodeId };
+    await expect(remove(fleet, ["w1"])).rejects.toThrow(message);
+    expect(fleet.events).toEqual([]);
+  });
+
   test("drains, demotes and removes the manager that the current context connects to", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await remove(fleet, ["m1"]);

@@ -32,7 +32,8 @@ export function toMember(machine: Machine, node: Node): Member {
 /** Connects over SSH to the address in the node's label. Returns a description of the problem if that fails. */
 export async function connectNode({ createHost }: MaintenanceContext, node: Node): Promise<Member | string> {
   const name = getNodeName(node);
-  const fix = `Set it with \`skein node update --label-add ${sshLabel}=USER@HOST ${name}\``;
+  const setAddress = `\`skein node update --label-add ${sshLabel}=USER@HOST ${name}\``;
+  const fix = `Set it with ${setAddress}`;
   const address = node.Spec.Labels?.[sshLabel];
   if (address === undefined) return `${name}: the node has no SSH address. ${fix}`;
   try {
@@ -42,7 +43,10 @@ export async function connectNode({ createHost }: MaintenanceContext, node: Node
     const { nodeId, hostname } = machine.facts;
     const hasLeft = nodeId === "" && hostname === name && node.Spec.Availability === "drain";
     if (nodeId === node.ID || hasLeft) return toMember(machine, node);
-    return `${name}: the SSH address ${address} belongs to a different host (${hostname}). ${fix}`;
+    if (hostname !== name)
+      return `${name}: the SSH address ${address} belongs to a different host (${hostname}). ${fix}`;
+    const state = nodeId === "" ? "has left the cluster" : `now has the node ID ${nodeId}`;
+    return `${name}: the host at ${address} ${state}, so ${node.ID} is probably an old entry. If the SSH address is wrong, run ${setAddress}`;
   } catch (error) {
     return `${name}: ${getCliMessage(error)}`;
   }
