@@ -80,7 +80,7 @@ async function readBackupKeys(
 }
 
 function formatRestoreReport(result: RestoreResult): string {
-  const { NodeID, Address, BackupCreatedAt, Services, SuspendedJobs, OtherNodes } = result;
+  const { NodeID, Address, BackupCreatedAt, Services, PushedImages = 0, SuspendedJobs, OtherNodes } = result;
   const replaced = OtherNodes.filter((node) => node.IsReplaced);
   // A single manager is a quorum, so it elects itself before it can be reconnected.
   const [first, second] = OtherNodes.filter((node) => node.WasManager);
@@ -103,6 +103,8 @@ function formatRestoreReport(result: RestoreResult): string {
     !result.IsKnownAddress && 'On each workstation, point the context at this node with "skein context update".',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
+    PushedImages > 0 &&
+      `The backup does not contain the layers of pushed images (images: ${PushedImages}). If "skein image ls" shows no available node for an image, push or deploy that image again.`,
     SuspendedJobs.length > 0 &&
       `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
     result.SuspendedOrders === true &&

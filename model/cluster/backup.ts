@@ -17,6 +17,8 @@ export interface RestoreResult {
   readonly Address: string;
   readonly BackupCreatedAt: string;
   readonly Services: number;
+  /** The number of pushed images in the cluster state. The backup does not contain their layers. */
+  readonly PushedImages?: number;
   /** The scheduled jobs that are suspended until `skein swarm resume` is run. */
   readonly SuspendedJobs: readonly string[];
   /** Present if ACME certificate orders are suspended until `skein swarm resume` is run. */

@@ -10,6 +10,7 @@ import { apply, type State } from "../../manager/store/state.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { JoinCommand } from "../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
+import { isCacheOnlyImage } from "../../model/image/image.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isOrWillBeManager } from "../../model/node/node.ts";
 import { importSnapshot } from "../../raft/io/import-snapshot.ts";
@@ -130,6 +131,7 @@ function buildResult(
     BackupCreatedAt: request.header.createdAt,
     Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
       .length,
+    PushedImages: [...backup.images()].filter((image) => !isCacheOnlyImage(image)).length,
     SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),

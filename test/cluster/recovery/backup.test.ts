@@ -12,6 +12,7 @@ import { skein } from "../../../cli/test/session.ts";
 import { hasProgram } from "../../runner/host.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
+import { hasLayer, PushClient } from "../images/push-client.ts";
 
 /* Runs the real CLI against real managers and workers: skein swarm backup, restore, reconnect and resume. */
 
@@ -72,6 +73,7 @@ test("reconnects the existing nodes after a restore at a new address", async () 
   const { stdout, exitCode } = await restore(restored);
   expect(exitCode).toBe(0);
   expect(stdout).toContain(`skein swarm reconnect ${restored.address}`);
+  expect(stdout).not.toContain("pushed images");
   expect((await restored.request("GET", "/services")).body).toEqual(services);
   expect((await run(restored, "audit")).stdout).toContain("swarm restore");
   const reconnect = (node: TestNode) => run(node, "swarm", "reconnect", restored.address);
@@ -106,6 +108,21 @@ test("tells a returning single manager to leave, because it cannot reconnect aft
   const { Worker } = (await restored.request("GET", "/swarm")).body.JoinTokens;
   expect(await run(first, "swarm", "join", "--token", Worker, restored.address)).toMatchObject({ exitCode: 0 });
   await until("the previous manager to be ready", () => isReady(restored, first));
+});
+
+test("reports that a backup lacks the layers of pushed images, and accepts these images again", async () => {
+  const first = await firstManager();
+  await until("the manager to be ready", () => isReady(first, first));
+  const digest = await new PushClient(first.socket).push("app:1", ["base"]);
+  await backUp(first);
+  const { nodeId } = first.node.state();
+  await first.stop();
+  const restored = await cluster.start("r1");
+  expect((await restore(restored)).stdout).toContain("the layers of pushed images (images: 1)");
+  await until("the restored manager to be ready", () => isReady(restored, restored));
+  expect((await restored.request("DELETE", `/nodes/${nodeId}?force=true`)).status).toBe(200);
+  expect(await new PushClient(restored.socket).push("app:1", ["base"])).toBe(digest);
+  expect(hasLayer(restored, "base")).toBe(true);
 });
 
 test("reconnects workers automatically when a rebuilt host has the previous manager's address", async () => {
