@@ -196,7 +196,8 @@ describe.runIf(hasMountNamespaces)("volume moves", () => {
       stdout: "",
       stderr: expect.stringContaining("volume gone_wal has no data on w2"),
     });
-    expect(await world.copies("gone_data")).toEqual(before);
+    const w2 = { ...before["w2"], AgeSeconds: expect.any(Number) };
+    expect(await world.copies("gone_data")).toEqual({ ...before, w2 });
     expect(await cli("volume", "use", "gone_data", "--node", "w2")).toMatchObject({
       exitCode: 0,
       stdout: "gone_data\n",
