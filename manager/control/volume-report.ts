@@ -110,7 +110,8 @@ function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial =
   // Keep the record of lost data, because the service would otherwise start with an empty volume.
   const isNeeded = copy.content === "data" && mayHoldLocalData(copy) && isDataNeeded(draft, copy);
   if (!isNeeded) applyCopyEvent(draft, copy, { kind: "drop" });
-  else if (!isDeletedCopy(copy)) applyCopyEvent(draft, copy, { kind: "delete" });
+  else if (!isDeletedCopy(copy))
+    applyCopyEvent(draft, copy, { kind: "delete", isBeingReplaced: isBeingReplaced(draft, copy) });
 }
 
 function belongsToOtherStore(copy: Volume, storeId: string): boolean {

@@ -28,8 +28,10 @@ type NodeEvent =
   | { readonly kind: "record" | "drop" }
   /** `isRefilled` is true if a user has put files into a deleted volume. */
   | { readonly kind: "report"; readonly volume: ReportedVolume; readonly isRefilled?: boolean }
-  /** The volume is gone, or an empty disk has taken the place of its disk, while a service needs the data. */
-  | { readonly kind: "delete" | "blank-disk" }
+  /** The volume is gone while a service needs the data. `isBeingReplaced` is true if a failover may have removed it. */
+  | { readonly kind: "delete"; readonly isBeingReplaced?: boolean }
+  /** An empty disk has taken the place of the volume's disk. */
+  | { readonly kind: "blank-disk" }
   | { readonly kind: "mark"; readonly mark: VolumeMark }
   /** A task may have written to the empty volume. */
   | { readonly kind: "mount" }
@@ -53,6 +55,10 @@ type MoveEvent =
   | { readonly kind: "release" }
   /** The node has not deleted the copy, because its files have changed, or because the data on `lostHost` is lost. */
   | { readonly kind: "keep"; readonly lostHost: string | undefined; readonly stoppedAt: Instant | undefined }
+  /** The node has undone a failed switch in place, which may have created the volume again. */
+  | { readonly kind: "revert"; readonly decidedAt: Instant }
+  /** The node could not undo a switch in place, so the replica's data is still in another volume. */
+  | { readonly kind: "fail-revert" }
   /** A failed failover could not take its files back. */
   | { readonly kind: "keep-installed" };
 
@@ -79,7 +85,7 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "delete": {
       // Until the node has reported an installed volume, a report without the volume may be from before the installation.
       const wasReported = copy.directoryId !== undefined || copy.mark?.at === copy.decidedAt;
-      const settled = wasReported ? omit(copy, ["isChosen"]) : copy;
+      const settled = wasReported && event.isBeingReplaced !== true ? omit(copy, ["isChosen"]) : copy;
       return { ...omit(reinstate(settled), ["mark", "isUnmounted"]), isDeleted: true };
     }
     case "blank-disk":
@@ -126,6 +132,13 @@ function withMoveEvent(copy: Volume, event: MoveEvent): Volume {
       return copy.expiresAt !== undefined || isPermanentOldCopy(copy) ? omit(copy, reservationFields) : reinstate(copy);
     case "keep":
       return keep(copy, event);
+    case "revert":
+      // As after an installation, a report from before this entry may still arrive. The new mark causes a current report.
+      return { ...omit(copy, ["directoryId"]), decidedAt: event.decidedAt };
+    case "fail-revert":
+      return copy.content === "data" && !isDeletedCopy(copy)
+        ? { ...omit(copy, ["isChosen"]), isUnconfirmed: true }
+        : { ...omit(copy, ["isChosen", "mark"]), content: "data", isDeleted: true };
     case "keep-installed":
       return omit(copy, ["reservedBy", ...expiryFields]);
   }

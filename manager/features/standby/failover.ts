@@ -9,7 +9,9 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
+import { getReservation, getStandbyState, isChosenCopy } from "../../../model/volume/copy-state.ts";
+import { getDecisionTime } from "../../../model/volume/mark.ts";
+import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import type { Failover, Standby } from "../../../model/volume/standby.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
@@ -200,10 +202,14 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
 export function noteRevert(draft: Draft, standby: Standby, hasCopy: boolean, { now }: Context): void {
   if (standby.isInPlace === true) releaseSlots(draft, standby.id);
   applyStandbyEvent(draft, standby, { kind: "reverted", hasCopy }, now);
-  if (hasCopy || standby.to === undefined) return;
-  for (const name of standby.volumes) {
-    const copy = draft.volume(volumeId(standby.to, name));
-    if (copy !== undefined && getReservation(copy)?.by === standby.id && copy.content !== "empty")
+  const { id, to, volumes, isInPlace } = standby;
+  if (to === undefined) return;
+  for (const copy of volumes.flatMap((name) => draft.volume(volumeId(to, name)) ?? [])) {
+    if (isInPlace === true && isChosenCopy(copy)) {
+      if (hasCopy) applyCopyEvent(draft, copy, { kind: "revert", decidedAt: getDecisionTime([copy], now) });
+      else if (draft.volume(volumeId(to, getKeptVolumeName(copy.name, id)))?.content === "data")
+        applyCopyEvent(draft, copy, { kind: "fail-revert" });
+    } else if (!hasCopy && getReservation(copy)?.by === id && copy.content !== "empty")
       applyCopyEvent(draft, copy, { kind: "keep-installed" });
   }
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
+import { isDeletedCopy } from "../../../model/volume/copy-state.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
@@ -81,12 +82,27 @@ describe.runIf(hasMountNamespaces)("standby copies that nodes report", () => {
   });
 
   test("returns to the current data when a switch in place fails after the files were installed", async () => {
+    const { engine, node } = world.node("w2");
+    const untilReported = (description, check) =>
+      until(description, async () => [...node.presumedLeader().manager.view().volumesNamed("db_data")].some(check));
     const { install } = StandbyTarget.prototype;
     vi.spyOn(StandbyTarget.prototype, "install").mockImplementationOnce(async function (this: StandbyTarget, ...args) {
       await install.apply(this, args);
-      await world.node("w2").engine.volumeStore.writeMark("db_data", { at: 1 });
+      await engine.volumeStore.writeMark("db_data", { at: 1 });
       // The leader repeats the step after an interruption.
       await install.apply(this, args);
+      engine.volumeStore.recheck("db_data");
+      const installed = await engine.volumeStore.find("db_data");
+      await untilReported(
+        "the report of the installed volume",
+        (copy) => copy.directoryId === installed.directoryId && copy.content === "data",
+      );
+      // On a slow node, the leader also learns that the revert has removed the volume.
+      const removeVolume = engine.removeVolume.bind(engine);
+      vi.spyOn(engine, "removeVolume").mockImplementationOnce(async (name) => {
+        await removeVolume(name);
+        await untilReported("the report without the volume", isDeletedCopy);
+      });
       throw new Error("injected failure");
     });
     expect((await cli("w2", `service failover db -y --copy ${await findKept("db_data")}`)).stderr).toContain(

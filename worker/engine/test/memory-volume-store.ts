@@ -11,7 +11,12 @@ export class MemoryVolumeStore implements VolumeStore {
   readonly #contents = new Map<string, VolumeContent>();
   readonly #marks = new Map<string, VolumeMark>();
   readonly #directoryIds = new Map<string, string>();
+  readonly #hasFiles: (name: string) => boolean;
   #changed = Promise.withResolvers<void>();
+
+  constructor(hasFiles: (name: string) => boolean) {
+    this.#hasFiles = hasFiles;
+  }
 
   /** Creates or updates a volume, or removes it if `content` is undefined. */
   set(name: string, content: VolumeContent | undefined): void {
@@ -56,6 +61,10 @@ export class MemoryVolumeStore implements VolumeStore {
   async writeMark(name: string, mark: VolumeMark): Promise<void> {
     this.#marks.set(name, mark);
     this.set(name, this.#contents.get(name));
+  }
+
+  recheck(name: string): void {
+    if (this.has(name) && this.#hasFiles(name)) this.set(name, "data");
   }
 
   /** Reports a fixed size of 1,024 bytes for any volume that contains data. */

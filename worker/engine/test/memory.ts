@@ -80,7 +80,9 @@ export class MemoryEngine implements Engine {
   /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
   volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
-  readonly volumeStore = new MemoryVolumeStore();
+  readonly volumeStore = new MemoryVolumeStore(
+    (name) => this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, name, "_data")).length > 0,
+  );
   /** Maps the ID of each paused container to an AbortController. Aborting the controller makes the pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */
@@ -474,8 +476,7 @@ export class MemoryEngine implements Engine {
       const labels = this.volumeStore.has(Source) ? {} : (VolumeOptions?.Labels ?? {});
       if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
       if (!this.#volumes.has(Source)) this.#addVolume(Source, { driver: Name || "local", options: Options, labels });
-      else if (this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, Source, "_data")).length > 0)
-        this.volumeStore.set(Source, "data");
+      else this.volumeStore.recheck(Source);
     }
   }
 
