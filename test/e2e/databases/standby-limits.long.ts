@@ -1,4 +1,4 @@
-import { rmSync, statfsSync } from "node:fs";
+import { readFileSync, rmSync, statfsSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
@@ -138,14 +138,32 @@ test("reports a copy that was deleted on its node, and replaces it", async () =>
   await untilStandby(({ Copy, Error: error }) => Copy !== undefined && error === undefined);
 });
 
-test("returns to a kept copy with the command that service explain names", async () => {
-  const checksum = await execInService("w2", "db", "md5sum", "/data/blob");
+let keptChecksum: string;
+let switchCommand: string[];
+
+test("restarts on the current data when the switch to a kept copy fails midway", async () => {
+  keptChecksum = await execInService("w2", "db", "md5sum", "/data/blob");
   await disks[1]?.cutPower();
   await untilStandby(({ IsSourceLost }) => IsSourceLost);
   await skein("m1", "volume", "forget", "db", "--node", "w2");
-  await untilStandby(({ KeptCopies }) => KeptCopies !== undefined);
+  const { KeptCopies } = await untilStandby((status) => status.KeptCopies !== undefined);
+  // The script writes the clock after the blob.
   await findContainer("m1", "db");
+  await execInService("m1", "db", "sh", "-c", "until [ -e /data/clock ]; do sleep 0.1; done");
+  const checksum = await execInService("m1", "db", "md5sum", "/data/blob");
   const advice = /m1 keeps a copy .* run "skein (.*)"/.exec(await skein("m1", "service", "explain", "db"))?.[1];
-  await skein("m1", ...`${advice} --yes --quiet`.split(" "));
+  switchCommand = `${advice} --yes --quiet`.split(" ");
+  // The node moves the current files away, and then cannot rename the copy's directory.
+  const storage = `${lab.host("m1").stateDirectory}/docker/volumes/${KeptCopies[0].Volume}/_data`;
+  const generation = `${storage}/${JSON.parse(readFileSync(`${storage}/standby.json`, "utf8")).current}`;
+  await run(["chattr", "+i", generation]);
+  const { stderr } = await skeinTry("m1", ...switchCommand).finally(() => run(["chattr", "-i", generation]));
+  expect(stderr).toContain("operation not permitted");
   expect(await execInService("m1", "db", "md5sum", "/data/blob")).toBe(checksum);
+  expect(checksum).not.toBe(keptChecksum);
+});
+
+test("returns to a kept copy with the command that service explain names", async () => {
+  await skein("m1", ...switchCommand);
+  expect(await execInService("m1", "db", "md5sum", "/data/blob")).toBe(keptChecksum);
 });
