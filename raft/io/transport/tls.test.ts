@@ -21,6 +21,8 @@ let proxies: Map<number, TcpProxy>;
 let clientCertificates: Map<number, Certificate>;
 /** The certificate serial numbers that member 1 has seen, by member ID. */
 let seenSerials: Map<number, string[]>;
+/** The certificate of each connection that a member has opened. */
+let presented: Certificate[];
 let refused: (from: number) => boolean;
 
 beforeAll(async () => {
@@ -35,6 +37,7 @@ beforeEach(async () => {
   proxies = new Map();
   clientCertificates = new Map();
   seenSerials = new Map();
+  presented = [];
   refused = () => false;
   const { key, certificate } = authority.issue(peerName);
   const pair = { private_key: key, cert_chain: certificate };
@@ -65,6 +68,7 @@ function createTlsOptions(id: number): object {
     channelCredentials: () => {
       const own = clientCertificates.get(id);
       if (own === undefined) throw new Error("every member has a certificate");
+      presented.push(own);
       return grpc.credentials.createSsl(authority.certificate, own.key, own.certificate);
     },
     authorize: (call: PeerCall, from: number) => {
@@ -130,9 +134,12 @@ test("keeps the cluster working while it rejects a member with a certificate fro
     "the member to receive messages from the leader",
   );
   expect(leader?.running.status().role).toBe("leader");
-  clientCertificates.set(3, authority.issue(peerName));
-  await eventually(() => third?.recorder.values.length === 2, "the member to catch up with a trusted certificate");
-  expect(seenSerials.get(3)).toContain(getSerial(clientCertificates.get(3)?.certificate ?? Buffer.alloc(0)));
+  await eventually(() => presented.includes(foreign), "the member to connect with the foreign certificate");
+  const trusted = authority.issue(peerName);
+  clientCertificates.set(3, trusted);
+  // The member can receive both entries before it has reconnected, so neither event implies the other.
+  await eventually(() => third?.recorder.values.length === 2, "the member to catch up");
+  await eventually(() => seenSerials.get(3)?.at(-1) === getSerial(trusted.certificate), "the trusted certificate");
   expect(seenSerials.get(3)).not.toContain(getSerial(foreign.certificate));
 });
 
