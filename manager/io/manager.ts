@@ -65,8 +65,6 @@ export interface ManagerOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called when Raft has removed this member. */
   readonly onRemoved: () => void;
-  /** The Raft tick interval. Only tests set this. */
-  readonly tickMs?: number;
 }
 
 /**

@@ -19,7 +19,7 @@ export const heartbeatTicks = 3;
 
 /** Builds the options for this manager's Raft node. */
 export function buildRaftOptions(options: ManagerOptions, store: Store): Parameters<typeof startRaft>[0] {
-  const { raftId: id, address, directory, raftKey, bootstrap, trust, log, onFatal, tickMs } = options;
+  const { raftId: id, address, directory, raftKey, bootstrap, trust, log, onFatal } = options;
   const { olderRaftKeys: olderKeys = [] } = options;
   return {
     id,
@@ -44,7 +44,6 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
     channelCredentials: () => trust.channel(),
     peerName: (peer) => findNodeByRaftId(store, peer) ?? commonServerName,
     authorize: (call, from) => authorize(store, call, from),
-    ...(tickMs === undefined ? {} : { tickMs }),
     heartbeatTicks,
     log,
     onFatal,
