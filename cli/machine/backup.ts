@@ -28,6 +28,6 @@ export async function downloadBackup(session: Session, { host }: Member, options
   if (options.recipient === undefined) session.log(`The backup can be restored only with this key: ${key}`);
 }
 
-export function formatTimestamp({ now }: Session): string {
+function formatTimestamp({ now }: Session): string {
   return new Date(now()).toISOString().replace(/[-:]|\.\d+/g, "");
 }

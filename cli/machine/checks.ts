@@ -89,8 +89,6 @@ export function areVersionsCompatible(left: string, right: string): boolean {
     (a, b) => a.major - b.major || a.minor - b.minor,
   );
   if (older === undefined || newer === undefined) return true;
-  // The builds before the first release report 0.1.0. The upgrade tests cover their direct upgrade to 0.3.
-  if (newer.major === 0 && newer.minor <= 3) return true;
   return older.major === newer.major
     ? newer.minor - older.minor <= 1
     : newer.major - older.major === 1 && newer.minor === 0;

@@ -65,8 +65,6 @@ function parseFacts(output: string, nowMs: number) {
     /** The ID of the installed build. Empty if the package is missing or only partly installed. */
     build: text("build"),
     version: fromPackageVersion(text("version")),
-    /** The installed build is 6b3cf54 or older. */
-    isLegacy: flag("legacy"),
     hasForeignSkein: flag("foreignSkein"),
     /** Whether a background job started by an earlier command is still running on the host. */
     isBusy: flag("busy"),

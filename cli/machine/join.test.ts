@@ -121,7 +121,8 @@ test("rejects a host behind NAT, and a new manager that another host cannot reac
 
 test.each([
   ["0.1.0", "0.2.3", true],
-  ["0.3.0", "0.1.0", true],
+  ["0.3.0", "0.1.0", false],
+  ["0.3.0", "0.4.1", true],
   ["0.4.0", "0.2.0", false],
   ["0.9.0", "1.0.0", true],
   ["0.9.0", "1.1.0", false],

@@ -37,11 +37,28 @@ describe("upgrade", () => {
     expect([fleet.hasLostQuorum, fleet.lease]).toEqual([false, undefined]);
   });
 
-  test("copies a follower's state directory when the managers have no backup API", async () => {
-    const fleet = new FakeFleet("m1 m2 m3");
-    for (const server of fleet.servers) server.facts = { legacy: "yes" };
+  test.each([
+    ["a manager", "m2", "0.2.0", {}],
+    ["a manager, even if the target is 0.3", "m2", "0.2.0", { source: sourceOf("new") }],
+    ["a worker", "w1", "0.1.0", {}],
+    ["a skipped worker", "w1", "0.2.0", { skip: ["w1"] }],
+  ])(
+    "changes nothing, and names the upgrade path, when the version is too old on %s",
+    async (_, name, old, options) => {
+      const fleet = new FakeFleet("m1 m2 m3 w1");
+      fleet.server(name).facts = { version: old };
+      await expect(upgrade(fleet, { source: sourceOf("new", "0.4.0"), ...options })).rejects.toThrow(
+        new RegExp(`${name} runs Skein ${old}, .*upgrade the CLI and all nodes to 0.3 first`),
+      );
+      expect(fleet.events).toEqual([]);
+    },
+  );
+
+  test("upgrades a worker from 0.2 to 0.3", async () => {
+    const fleet = new FakeFleet("m1 m2 m3 w1");
+    fleet.server("w1").facts = { version: "0.2.0" };
     await upgrade(fleet);
-    expect(listEvents(fleet, /^(copy|backup|install m2)/)).toBe("copy m2, install m2 new");
+    expect(listBuilds(fleet)).toBe("new new new new");
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
@@ -119,14 +136,14 @@ describe("upgrade", () => {
   test("reports the problems of all nodes at once, and changes nothing", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1 w2 w3");
     fleet.server("m2").facts = { architecture: "arm64" };
-    fleet.server("m3").facts = { version: "0.4.0" };
+    fleet.server("m3").facts = { version: "0.6.0" };
     fleet.server("w1").labels = {};
     fleet.server("w2").labels = { "skein.ssh": "m1" };
     fleet.server("w3").labels = { "skein.ssh": "-oProxyCommand=id" };
     const message = await upgrade(fleet).catch(String);
     for (const text of [
       "m2: found no Skein package for arm64",
-      "m3: version 0.4.0",
+      "m3: version 0.6.0",
       "w1: the node has no SSH address",
       "w2: the SSH address m1 belongs to a different host",
       "w3: invalid SSH address",
@@ -155,7 +172,7 @@ describe("upgrade", () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await upgrade(fleet, { isDryRun: true });
     expect(fleet.events).toEqual([]);
-    expect(fleet.output.at(-1)).toMatch(/^m1 +m1 +leader +0.1.0 \(old\) +install Skein 0.1.0 \(build new\)/);
+    expect(fleet.output.at(-1)).toMatch(/^m1 +m1 +leader +0.3.0 \(old\) +install Skein 0.3.0 \(build new\)/);
   });
 });
 

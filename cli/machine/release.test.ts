@@ -231,6 +231,7 @@ test("adds hosts with the version of the cluster's leader", async () => {
 });
 
 test("asks for --package when the cluster reports no version", async () => {
+  runCluster("");
   await expect(join("add")).rejects.toThrow("does not run a released version");
 });
 

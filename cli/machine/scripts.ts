@@ -32,7 +32,6 @@ store_package() {
   sync "$2" "${store}/$1.sha256"
   mv "$2" "${store}/$1.deb"
 }
-is_legacy() { is_installed skein && ! grep -qs ^X-Ingress= /usr/lib/systemd/system/skeind.service; }
 is_busy() { systemctl is-active ${unit} 2>/dev/null | grep -qx -e active -e activating -e deactivating; }
 `;
 
@@ -65,7 +64,6 @@ elif is_foreign dockerd || [ -e /snap/bin/docker ]; then
 fi
 echo "build=$(installed_build)"
 is_installed skein && echo "version=$(dpkg-query --show --showformat='\${Version}' skein)"
-is_legacy && echo legacy=yes
 ! is_installed skein && is_foreign skeind && echo foreignSkein=yes
 is_busy && echo busy=yes
 echo "nodeId=$(grep -so '"nodeId": *"[a-z0-9]*"' /var/lib/skein/identity.json | head -n 1 | cut -d '"' -f 4)"
@@ -198,7 +196,6 @@ const prepareUpgrade = `${aptFunctions}
 apt_install --download-only "${store}/$1.deb"
 build=$(installed_build)
 [ -n "$build" ] || exit 0
-! is_legacy || touch "${store}/$build.legacy"
 ! is_stored "$build" || exit 0
 tree=${store}/repack
 rm -rf $tree $tree.part
@@ -226,29 +223,6 @@ mv previous.part previous
 for file in *.deb *.sha256 *.legacy upload.*; do
   case $file in "$build".* | "$1".*) ;; *) rm -f "$file" ;; esac
 done`;
-
-/**
- * A script for `runJob`. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is
- * suspended during the copy, so the archive is crash-consistent. Restarting skeind instead would drop DNS queries.
- */
-const copyState = `
-umask 077
-file=/var/backups/skein/$1
-mkdir -p /var/backups/skein
-pid=$(systemctl show --property=MainPID --value skeind.service)
-[ "$pid" != 0 ] || { echo "E: failed to copy the state directory: skeind is not running"; exit 1; }
-trap 'kill -CONT $pid; rm -f "$file.part" "$file.part.gz"' EXIT
-trap 'exit 1' HUP INT TERM
-kill -STOP $pid
-# A thread stops only when its current system call, such as a write, has finished.
-while grep -hs ^State: /proc/$pid/task/*/status | grep -qv stopped; do sleep 0.01; done
-# After 15 seconds without a heartbeat, the node would be marked down.
-timeout 10 tar --create --one-file-system --exclude=./network/netns --exclude=./cache --directory=/var/lib/skein --file="$file.part" . ||
-  { echo "E: failed to copy /var/lib/skein to $file within 10 seconds. Check the free disk space and the disk load"; exit 1; }
-kill -CONT $pid
-gzip "$file.part"
-sync "$file.part.gz"
-mv "$file.part.gz" "$file"`;
 
 /** Argument: RECIPIENT. Prints a backup of the cluster state in base64. */
 const backUp = `
@@ -279,7 +253,6 @@ export const scripts = {
   startDaemons,
   prepareUpgrade,
   recordPrevious,
-  copyState,
   backUp,
   reboot,
   readBootId,

@@ -1,3 +1,4 @@
+import { describeTooOld, isTooOld, oldestPeerVersion, unreportedVersion } from "../../base/supported-versions.ts";
 import type { Node } from "../../model/api/responses.ts";
 import {
   areVersionsCompatible,
@@ -56,6 +57,8 @@ export function checkUpgrade(
   target: UpgradeTarget,
   allowQuorumLoss: boolean,
 ): readonly string[] {
+  const outdated = nodes.flatMap((node) => checkTooOld(node, members, target));
+  if (outdated.length > 0) return outdated;
   // In the quorum check, treat every manager that will be upgraded as reachable. This is safe, because the upgrade
   // stops if one of these managers does not become healthy.
   const nodesAfterRecovery = withManagersMarkedReachable(
@@ -70,6 +73,21 @@ export function checkUpgrade(
       ({ node }) => findRestartQuorumProblem(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? [],
     ),
   ];
+}
+
+/**
+ * This CLI cannot use a manager that is too old. It can upgrade such a worker, but only to the oldest supported version.
+ * Skipped nodes are checked too, unless they are down.
+ */
+function checkTooOld(node: Node, members: readonly Member[], target: UpgradeTarget): readonly string[] {
+  const member = members.find((candidate) => candidate.node.ID === node.ID);
+  if (member === undefined && node.Status.State === "down") return [];
+  const version = member?.facts.version || (node.Description.Engine?.Labels?.["skein.version"] ?? unreportedVersion);
+  const skipsVersion =
+    target !== "previous" && [...target.values()].some((found) => !found.version.startsWith(`${oldestPeerVersion}.`));
+  return isTooOld(version) && (isManager(node) || skipsVersion)
+    ? [describeTooOld(node.Description.Hostname ?? node.ID, version)]
+    : [];
 }
 
 export function formatUpgradePlan(members: readonly Member[], target: UpgradeTarget): readonly string[] {

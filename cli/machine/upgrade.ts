@@ -4,7 +4,6 @@ import type { SshAddress } from "../ssh/address.ts";
 import { type BackupOptions, downloadBackup } from "./backup.ts";
 import { throwIfProblems } from "./checks.ts";
 import { addLabels, isManager, listNodes, sshLabel } from "./cluster.ts";
-import { copyStateDirectory, findManagerWithoutBackupApi } from "./compat/upgrade.ts";
 import { inspectHost, inspectHosts, type Machine, readStatus } from "./facts.ts";
 import { runJob, uploadPackage } from "./install.ts";
 import { type Lock, withLock } from "./lock.ts";
@@ -149,9 +148,6 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
 
 async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
   const { session, backup } = rollout.request;
-  const legacyManager = findManagerWithoutBackupApi(managers);
-  if (legacyManager !== undefined)
-    return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
   if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");
   await downloadBackup(session, managers[0], backup);
 }

@@ -1,26 +1,6 @@
-import { formatTimestamp } from "../backup.ts";
+// Compatibility: live nodes up to 0.3, which may have been upgraded directly from build 6b3cf54 or older.
+
 import type { Machine } from "../facts.ts";
-import { runJob } from "../install.ts";
-import type { Member } from "../members.ts";
-import { scripts } from "../scripts.ts";
-import type { Session } from "../session.ts";
-
-/* Upgrades from build 6b3cf54 or older, and rollbacks to such a build. */
-
-/** The backup API is usable only if every manager has it, because the leader creates backups, and the leader can change. */
-export function findManagerWithoutBackupApi(managers: readonly Member[]): Member | undefined {
-  return managers.find(({ facts }) => facts.isLegacy);
-}
-
-/** Archives the state directory of a manager whose version has no backup API. skeind is suspended during the copy. */
-export async function copyStateDirectory(session: Session, { host, name }: Member): Promise<void> {
-  const file = `state-${formatTimestamp(session)}.tar.gz`;
-  session.log(
-    `${name}: suspending skeind briefly to copy its state directory, because this version of skeind has no backup command`,
-  );
-  await runJob(host, scripts.copyState, [file]);
-  session.log(`Saved the cluster state to /var/backups/skein/${file} on ${name}`);
-}
 
 /** Returns the problem if a rollback would install a build that cannot read the manager's Raft snapshot. */
 export function checkSnapshotIsReadable(facts: Machine["facts"]): string | false {

@@ -26,7 +26,7 @@ export interface FakeServer {
   facts: Record<string, string>;
 }
 
-export function sourceOf(build: string, version = "0.1.0"): PackageSource {
+export function sourceOf(build: string, version = "0.3.0"): PackageSource {
   return async () => new Map([["amd64", { path: "skein.deb", version, architecture: "amd64", build, sha256: "" }]]);
 }
 
@@ -122,7 +122,6 @@ export class FakeFleet {
     if (script === scripts.upload) this.#record(`upload ${server.name}`);
     if (script === scripts.backUp) this.#record("backup");
     if (script === scripts.recordPrevious && server.build !== first) server.previous = server.build;
-    if (script === scripts.copyState) this.#restart(server, `copy ${server.name}`);
     if (script === scripts.install && first !== "-" && first !== server.build) {
       server.build = first;
       this.#restart(server, `install ${server.name} ${first}`);
@@ -164,7 +163,7 @@ export class FakeFleet {
       freeKb: 9e6,
       user: "root",
     };
-    const skein = { build, previous, version: build && "0.1.0", nodeId: role === undefined ? "" : name };
+    const skein = { build, previous, version: build && "0.3.0", nodeId: role === undefined ? "" : name };
     const all = { hostname: name, bootId, engine: "20.10.24", time: Date.now() / 1_000, ...system, ...skein, ...facts };
     const lines = Object.entries(all).map(([key, value]) => `${key}=${value}`);
     return [...lines, ...addresses.map((address, index) => `address=eth${index} ${address}/24`)].join("\n");
@@ -258,7 +257,10 @@ export class FakeFleet {
       ID: name,
       Version: { Index: 1 },
       Spec: { Labels: labels, Role: role, Availability: availability },
-      Description: { Hostname: name, Engine: { Labels: { "skein.version": facts["version"]?.replace("~", "-") } } },
+      Description: {
+        Hostname: name,
+        Engine: { Labels: { "skein.version": (facts["version"] ?? "0.3.0").replace("~", "-") } },
+      },
       Status: { State: this.#isUp(server) ? "ready" : "down", Addr: addresses[0] },
       ...(role === "manager" && { ManagerStatus }),
     };
