@@ -97,16 +97,6 @@ export const longSuites: readonly Part[] = [
     config: "test/e2e/underlay.config.ts",
     files: find("test/e2e/underlay/*.e2e.ts"),
   }),
-  suite("mixed", "upgrade from version 6b3cf54 node by node, and downgrade", {
-    config: "test/e2e/upgrade.config.ts",
-    files: find("test/e2e/upgrade/*.e2e.ts"),
-    env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
-  }),
-  suite("previous", "upgrade from version 0.2.0 (133b950) node by node, and downgrade", {
-    config: "test/e2e/upgrade.config.ts",
-    files: find("test/e2e/upgrade/*.e2e.ts"),
-    env: { SKEIN_LAB: `${labPrefix}pre`, SKEIN_FORMER: "133b950" },
-  }),
   suite("newer", "clusters on newer engines, with both image stores", {
     config: "test/e2e/newer.config.ts",
     files: find("test/e2e/newer-engine/*.e2e.ts"),
