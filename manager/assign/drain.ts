@@ -4,6 +4,7 @@ import { listIngressNodes } from "../../model/http/ingress-node.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getRequestedService, isExcludedFromTraffic } from "../../model/release/hold.ts";
+import { mountsData } from "../../model/service/mount-kind.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isBackend } from "../../model/task/backends.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
@@ -78,11 +79,8 @@ function mayHaveSuccessor(view: IndexedView, removed: Service): boolean {
   const { spec } = getRequestedService(removed);
   const claims = listHostClaims(getServiceSettings(spec).routes);
   if (claims.some((claim) => listClaimOwners(view, claim).length > 0)) return true;
-  const hasData =
-    spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true) ===
-    true;
   // Without a clear successor, a drain must not delay a task whose data a new service may be about to use.
-  if (hasData) return false;
+  if (mountsData(spec.TaskTemplate)) return false;
   const stack = spec.Labels[stackLabel];
   return view
     .find("service", "trait", "routed")

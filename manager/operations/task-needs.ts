@@ -2,10 +2,10 @@ import type { View } from "../../model/cluster/view.ts";
 import { isDockerSocket, parseDevices } from "../../model/labels/container.ts";
 import { listExclusivePorts } from "../../model/network/host-ports.ts";
 import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
+import { isDataBindMount } from "../../model/service/mount-kind.ts";
 import {
   describeOutsideData,
   formatVolumeIgnoreLabel,
-  mayHoldData,
   type OutsideData,
   omitIgnoredData,
 } from "../../model/service/outside-data.ts";
@@ -58,7 +58,7 @@ export function findOutsideDataProblem(
   const { spec } = getServingService(service);
   // Without a container to inspect, any writable bind mount may contain data.
   const binds = (hasContainer ? [] : (spec.TaskTemplate.ContainerSpec.Mounts ?? []))
-    .filter((mount) => isHostBind(mount) && mount.ReadOnly !== true && mayHoldData(mount.Source ?? ""))
+    .filter(isDataBindMount)
     .map(({ Target = "" }): OutsideData => ({ kind: "bind-mount", path: Target }));
   const leftBehind = omitIgnoredData([...data, ...binds], spec);
   if (leftBehind.length === 0) return undefined;

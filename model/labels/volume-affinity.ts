@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import type { Labels } from "../cluster/meta.ts";
+import { classifyMount } from "../service/mount-kind.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
 
 /**
@@ -20,11 +20,6 @@ export function getNodeVolumeSources({ ContainerSpec }: TaskSpec): readonly stri
   return [...new Set((ContainerSpec.Mounts ?? []).filter(isNodeLocal).map(({ Source = "" }) => Source))];
 }
 
-/** Returns whether a volume with this driver and these options stores its data on the node. */
-export function isLocalVolume(driver: string, options: Labels): boolean {
-  return (driver === "" || driver === "local") && !nonLocalFsTypes.test(options["type"] ?? "");
-}
-
 /** Throws INVALID with the name of the offending label. */
 export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">): void {
   const value = Labels[volumeAffinityLabel];
@@ -35,14 +30,7 @@ export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">):
 
 export const volumeAffinityLabel = "skein.volume-affinity";
 
-/**
- * Returns whether the mount is a named volume whose data is stored on the node. Anonymous volumes are excluded because
- * they are removed with their container. Volumes with other drivers or remote file systems are excluded because they
- * have the same content on all nodes.
- */
-function isNodeLocal({ Type, Source = "", VolumeOptions }: Mount): boolean {
-  const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
-  return Type === "volume" && Source !== "" && isLocalVolume(Name, Options);
+/** A task that only reads a local volume needs the volume's node too. */
+function isNodeLocal(mount: Mount): boolean {
+  return mount.Type === "volume" && classifyMount({ ...mount, ReadOnly: false }) === "node-data";
 }
-
-const nonLocalFsTypes = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;

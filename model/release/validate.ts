@@ -2,8 +2,9 @@ import { invalid } from "../../base/error.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { isDataMount } from "../service/mount-kind.ts";
 import { getMode } from "../service/service.ts";
-import type { Mount, ServiceSpec } from "../service/spec.ts";
+import type { ServiceSpec } from "../service/spec.ts";
 import { type Canary, canaryLabels } from "./canary.ts";
 import { type ReleaseCommand, releaseLabels } from "./release-command.ts";
 
@@ -18,7 +19,7 @@ function validateReleaseCommand(spec: ServiceSpec, { waitFor }: ReleaseCommand):
   const label = `label ${releaseLabels.command}`;
   if (getMode(spec.Mode).kind.endsWith("job"))
     throw invalid(`${label}: a job cannot have a release command; use replicated or global mode`);
-  const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(isSharedAndWritable);
+  const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(isDataMount);
   if (mount !== undefined && getServiceSettings(spec).onLost.kind === "fence") {
     throw invalid(
       `${label}: the command could write to ${mount.Target} while an old task is running, which is not allowed with skein.on-lost=fence; ` +
@@ -27,10 +28,6 @@ function validateReleaseCommand(spec: ServiceSpec, { waitFor }: ReleaseCommand):
   }
   if (waitFor.some((name) => [name, `${spec.Labels[stackLabel]}_${name}`].includes(spec.Name)))
     throw invalid(`label ${releaseLabels.waitFor}: a service cannot wait for itself; remove its name`);
-}
-
-function isSharedAndWritable({ Type, Source = "", ReadOnly }: Mount): boolean {
-  return Type !== "tmpfs" && Source !== "" && ReadOnly !== true;
 }
 
 function validateCanary(spec: ServiceSpec, { previewRoute, receivesTraffic }: Canary): void {

@@ -14,14 +14,6 @@ export interface OutsideData {
 /** Service label: a comma-separated list of container paths whose data backups and moves may leave behind. */
 export const volumeIgnoreLabel = "skein.volume-ignore";
 
-const hostProvidedPaths =
-  /\.sock$|^\/(proc|sys|dev|usr\/share\/zoneinfo)(\/|$)|^\/etc\/(localtime|timezone|machine-id)$/;
-
-/** Returns false for a bind mount source that each host provides: sockets, kernel interfaces and the time zone. */
-export function mayHoldData(source: string): boolean {
-  return !hostProvidedPaths.test(source);
-}
-
 export function isValidVolumeIgnore(value: string): boolean {
   return splitPaths(value).every((path) => path.startsWith("/"));
 }

@@ -7,6 +7,7 @@ import { getUpdateOperation } from "../operation/operation.ts";
 import { overlap } from "../operation/overlap.ts";
 import { getServingService, isHeld } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
+import { writesFiles } from "./mount-kind.ts";
 import { getMode, type Service } from "./service.ts";
 
 /** A task that should move to another node. */
@@ -39,7 +40,7 @@ export function isSpreadByDefault(service: Service): boolean {
     spec.Labels[rebalanceLabel] === undefined &&
     getServiceSettings(spec).onLost.kind === "replace" &&
     RestartPolicy?.Condition !== "none" &&
-    (ContainerSpec.Mounts ?? []).every(({ Type, ReadOnly }) => Type === "tmpfs" || ReadOnly === true) &&
+    !writesFiles(spec.TaskTemplate) &&
     !JSON.stringify(ContainerSpec).includes(".Task.Slot") &&
     getRebalanceBlockedReason(service) === undefined
   );

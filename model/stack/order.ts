@@ -4,6 +4,7 @@ import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
 import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
 import { withStoppedLabel } from "../labels/stopped.ts";
+import { mountsData } from "../service/mount-kind.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { addReleaseDependencies } from "./release-order.ts";
@@ -107,10 +108,9 @@ function servesUntilReplaced(
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
 ): boolean {
-  const { ContainerSpec, Resources } = orphan.TaskTemplate;
-  const hasData = (ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+  const { Resources } = orphan.TaskTemplate;
   const hasReservations = Object.values(Resources?.Reservations ?? {}).some(Boolean);
-  if (hasData || hasReservations || (orphan.EndpointSpec?.Ports ?? []).length > 0) return false;
+  if (mountsData(orphan.TaskTemplate) || hasReservations || (orphan.EndpointSpec?.Ports ?? []).length > 0) return false;
   const hosts = listHosts(orphan);
   if (hosts.length > 0 && specs.flatMap(listHosts).some((host) => hosts.includes(host))) return true;
   return existing.some(({ Labels }) => listAuthServices(Labels).includes(orphan.Name));

@@ -1,5 +1,6 @@
 import type { Labels } from "../cluster/meta.ts";
 import { parseStoredRoutes } from "../http/route.ts";
+import type { MountFields } from "../service/mount-kind.ts";
 
 export interface NamedLabels {
   readonly Name: string;
@@ -11,7 +12,7 @@ export interface OrderedSpec extends NamedLabels {
   readonly TaskTemplate: {
     readonly ContainerSpec: {
       readonly Image: string;
-      readonly Mounts?: readonly { readonly Type?: string; readonly ReadOnly?: boolean }[];
+      readonly Mounts?: readonly MountFields[];
     };
     readonly Resources?: { readonly Reservations?: object };
     readonly Networks?: readonly { readonly Target: string }[];

@@ -1,6 +1,7 @@
 import { getServiceSettings } from "../labels/settings.ts";
 import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
+import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
 import { isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 
@@ -55,8 +56,7 @@ function listUnreplacedTasks(tasks: readonly Task[]): readonly Task[] {
 
 /** Whether the task has a node, and mounts storage that an older task of its slot may be writing to. */
 export function claimsStorage(task: Task): boolean {
-  const { Mounts = [] } = task.spec.ContainerSpec;
-  return isLive(task) && isAssigned(task) && Mounts.some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+  return isLive(task) && isAssigned(task) && mountsData(task.spec);
 }
 
 /** Clients must stop writing through the old task before its replacement opens the data. */

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { abortable } from "../../base/io/abortable.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
-import { mayHoldData, type OutsideData } from "../../model/service/outside-data.ts";
+import { isDataBindMount } from "../../model/service/mount-kind.ts";
+import type { OutsideData } from "../../model/service/outside-data.ts";
 import type { ContainerMount } from "../container.ts";
 import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
@@ -79,7 +80,7 @@ interface Candidate extends OutsideData {
 function toCandidates({ type, volume = "", source, target, isWritable }: ContainerMount): Candidate[] {
   if (!isWritable) return [];
   if (type === "volume" && isAnonymousVolumeName(volume)) return [{ kind: "anonymous-volume", path: target, source }];
-  const isUserBind = type === "bind" && target !== systemTarget && mayHoldData(source);
+  const isUserBind = target !== systemTarget && isDataBindMount({ Type: type, Source: source });
   return isUserBind ? [{ kind: "bind-mount", path: target, source }] : [];
 }
 

@@ -1,8 +1,8 @@
 import { getBackupPolicy } from "../../../model/labels/features/backups.ts";
+import { isDataBindMount } from "../../../model/service/mount-kind.ts";
 import {
   formatVolumeIgnoreLabel,
   listPaths,
-  mayHoldData,
   type OutsideData,
   omitIgnoredData,
 } from "../../../model/service/outside-data.ts";
@@ -16,7 +16,7 @@ export function getBackupWarnings(spec: ServiceSpec): readonly string[] {
   const policy = getBackupPolicy(spec);
   if (policy === undefined) return [];
   const mounts = (spec.TaskTemplate.ContainerSpec.Mounts ?? [])
-    .filter(({ Type, ReadOnly, Source = "" }) => Type === "bind" && ReadOnly !== true && mayHoldData(Source))
+    .filter(isDataBindMount)
     .map(({ Target = "" }): OutsideData => ({ kind: "bind-mount", path: Target }));
   const data = omitIgnoredData(mounts, spec);
   const fix = `use a named volume, make the mount read-only, or set the label ${formatVolumeIgnoreLabel(data, spec)}`;

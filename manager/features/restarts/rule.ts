@@ -4,8 +4,8 @@ import type { Volume } from "../../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeVolumeSources, volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { isReplica } from "../../../model/release/hold.ts";
+import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { Service } from "../../../model/service/service.ts";
-import type { Mount } from "../../../model/service/spec.ts";
 import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import { isDeletedCopy, isRetiredCopy } from "../../../model/volume/copy-state.ts";
@@ -55,7 +55,7 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
     const hasOldCopy = copies.some((copy) => isOldCopy(copy) && view.node(copy.nodeId) !== undefined);
     if (hasOldCopy && !hasDisposableData(service)) return "oldCopy";
   }
-  const writesElsewhere = Mounts.some((mount) => storesData(mount) && !localSources.has(mount.Source ?? ""));
+  const writesElsewhere = Mounts.some((mount) => isDataMount(mount) && !localSources.has(mount.Source ?? ""));
   return writesElsewhere && !hasDisposableData(service) && canBeReplaced(service, task) ? "externalData" : undefined;
 }
 
@@ -74,11 +74,6 @@ export function isOldCopy(copy: Volume): boolean {
 
 export function hasDisposableData({ spec }: Service): boolean {
   return spec.Labels[volumeAffinityLabel] === "off";
-}
-
-function storesData({ Type, Source = "", ReadOnly, VolumeOptions }: Mount): boolean {
-  if (ReadOnly === true || Source === "" || VolumeOptions?.DriverConfig?.Options?.["type"] === "tmpfs") return false;
-  return Type !== "bind" || !(Source.endsWith(".sock") || Source === "/etc/localtime");
 }
 
 /** Whether the leader starts the replica on another node when the task's node is down. */

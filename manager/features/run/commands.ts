@@ -9,6 +9,7 @@ import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { applyRunRequest, buildRunTaskSpec, type RunRequest, runLeaseMs } from "../../../model/run/run.ts";
+import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { json } from "../../api/call.ts";
@@ -176,9 +177,7 @@ function selectSlot(draft: Draft, service: ConfiguredService, requested: number 
 function findObstacle(draft: Draft, service: ConfiguredService, slot: number, request: RunRequest): string | undefined {
   if (service.removedAt !== undefined) return "the service is being removed";
   const { Mounts = [] } = service.spec.TaskTemplate.ContainerSpec;
-  const shared = Mounts.find(
-    ({ Type, Source, ReadOnly }) => (Type === "volume" || Type === "bind") && Source && !ReadOnly,
-  );
+  const shared = Mounts.find(isDataMount);
   if (shared !== undefined && request.Args === undefined && request.Entrypoint === undefined)
     return `its own command would start a second server on the files in ${shared.Target}: specify a command, such as sh`;
   const runs = draft.tasksOfService(service.id).filter((task) => task.run !== undefined && isLive(task));

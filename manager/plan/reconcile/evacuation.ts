@@ -8,6 +8,7 @@ import { needsDataPath } from "../../../model/network/requirements.ts";
 import { findCondition, getConditions, type NodeCondition } from "../../../model/node/condition.ts";
 import { isIsolated } from "../../../model/node/isolation.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
@@ -50,12 +51,12 @@ export function staysWithLocalData(
   node: Node | undefined,
   { service, view }: { readonly service: ConfiguredService; readonly view: View },
 ): boolean {
-  if (node === undefined || !isIsolated(node) || mountsData(task) || isOutdated(task, service, view)) return false;
+  if (node === undefined || !isIsolated(node) || mountsData(task.spec) || isOutdated(task, service, view)) return false;
   const networks = new Set(task.attachments.map(({ networkId }) => networkId));
   const sharesNetwork = ({ attachments }: Task): boolean =>
     attachments.some(({ networkId }) => networks.has(networkId));
   return [...view.tasksOfNode(node.id)].some(
-    (other) => other.status.state === "running" && mountsData(other) && sharesNetwork(other),
+    (other) => other.status.state === "running" && mountsData(other.spec) && sharesNetwork(other),
   );
 }
 
@@ -78,15 +79,11 @@ export function yieldsToReplacement(
 }
 
 /**
- * Whether a second copy of the task may start on another node while the task still runs. A writable mount may hold data
- * that would be left behind or get two writers, so the service must allow the overlap with its update order.
+ * Whether a second copy of the task may start on another node while the task still runs. Its data
+ * would be left behind or get two writers, so the service must allow the overlap with its update order.
  */
 function isMovable(task: Task, { spec, attachedTo }: ConfiguredService): boolean {
   if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || keepsVolumes(spec)) return false;
   if (!isAssigned(task) || task.release !== undefined || task.spec.RestartPolicy?.Condition === "none") return false;
-  return startsReplacementFirst(spec) || !mountsData(task);
-}
-
-function mountsData({ spec }: Task): boolean {
-  return (spec.ContainerSpec.Mounts ?? []).some(({ Source = "", ReadOnly }) => Source !== "" && ReadOnly !== true);
+  return startsReplacementFirst(spec) || !mountsData(task.spec);
 }

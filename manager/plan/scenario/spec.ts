@@ -173,7 +173,7 @@ function port(published: string, target: string, mode: string): PortConfig {
 
 /** Parses `data:/data`, `data:/data:ro` or `data:/data:other-driver`. */
 function mount(source: string, target: string, driver: string): Mount {
-  const mounted = { Type: "volume", Source: source, Target: target } as const;
+  const mounted = { Type: source.startsWith("/") ? "bind" : "volume", Source: source, Target: target } as const;
   if (driver === "ro") return { ...mounted, ReadOnly: true };
   return driver === "" ? mounted : { ...mounted, VolumeOptions: { DriverConfig: { Name: driver } } };
 }

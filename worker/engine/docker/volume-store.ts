@@ -11,7 +11,7 @@ import {
   type VolumeMetadata,
 } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import { isLocalVolume } from "../../../model/service/mount-kind.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";

@@ -1,5 +1,5 @@
 import { opendir } from "node:fs/promises";
-import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import { isLocalVolume } from "../../../model/service/mount-kind.ts";
 import type { EngineVolume } from "../engine.ts";
 
 export type VolumeLocation = Pick<EngineVolume, "driver" | "options" | "directory">;

@@ -5,6 +5,7 @@ import { getErrorMessage, precondition, SkeinError } from "../../../base/error.t
 import type { TaskId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -429,10 +430,8 @@ export class Executor {
  * Mounting a volume can also take minutes without being a fault.
  */
 function canAbandonStart({ localRestart, spec }: TaskItem): boolean {
-  const hasData = spec.ContainerSpec.Mounts?.some(
-    ({ Type, Source = "", ReadOnly }) => Source !== "" && (Type !== "bind" || ReadOnly !== true),
-  );
-  return localRestart !== undefined && localRestart.blockedBy === undefined && hasData !== true;
+  const mountsVolume = spec.ContainerSpec.Mounts?.some(({ Type, Source }) => Type === "volume" && Source) === true;
+  return localRestart !== undefined && localRestart.blockedBy === undefined && !mountsData(spec) && !mountsVolume;
 }
 
 function isShuttingDown(item: TaskItem | undefined): boolean {

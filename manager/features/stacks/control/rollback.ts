@@ -4,6 +4,7 @@ import { isReservation } from "../../../../model/http/reservation.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
+import { mountsData } from "../../../../model/service/mount-kind.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
@@ -186,8 +187,7 @@ function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readon
       .map((entry) => getSpec(draft, entry));
   });
   const all = later.flatMap(({ plan }) => plan.services.map((entry) => getSpec(draft, entry)));
-  const hasData = ({ TaskTemplate }: ServiceSpec): boolean =>
-    (TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Type, ReadOnly }) => Type !== "tmpfs" && ReadOnly !== true);
+  const hasData = ({ TaskTemplate }: ServiceSpec): boolean => mountsData(TaskTemplate);
   const describe = (effect: string, affected: readonly ServiceSpec[]): readonly string[] =>
     affected.length === 0
       ? []
