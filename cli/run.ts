@@ -8,6 +8,7 @@ import { type Context, createUsageError } from "./command.ts";
 import { type CommandEntry, type CommandGroup, commands, completeCommand, findByWord, isGroup } from "./commands.ts";
 import { boolFlag, type FlagValues, parseFlags, stringFlag } from "./flag.ts";
 import { formatColumns } from "./help.ts";
+import { formatCommandSections } from "./help-sections.ts";
 
 /** The process dependencies of `run`. `connect` creates the API client lazily. */
 export interface Runtime extends Omit<Context, "api"> {
@@ -142,7 +143,6 @@ function formatGroupHelp(name: string, group: CommandGroup): string {
 }
 
 function formatMainHelp(): string {
-  const rows = Object.entries(commands).map(([word, entry]) => [`  ${word}`, entry.summary] as const);
   const options = Object.entries(globalFlags).map(([name, flag]) => {
     const short = flag.short === undefined ? "    " : `-${flag.short}, `;
     return [`  ${short}--${name}`, flag.help] as const;
@@ -152,8 +152,7 @@ function formatMainHelp(): string {
 Skein runs containers on a cluster of hosts. It uses the same commands and API as Docker Swarm mode,
 so you can also use the standard docker CLI with skeind.
 
-Commands:
-${formatColumns(rows).join("\n")}
+${formatCommandSections()}
 
 Options:
 ${formatColumns(options).join("\n")}
