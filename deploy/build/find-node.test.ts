@@ -1,10 +1,18 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { attempt, type Output, run } from "../tools/command.ts";
 
-/* Runs bin/skein in a chroot that has BusyBox but no glibc, like Alpine. */
+test.each(["skein", "skeind"])("bin/%s names the command to run in a clone without node_modules", async (name) => {
+  const root = realpathSync(mkdtempSync(`${tmpdir()}/skein-clone-`));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const path of ["bin", "tsconfig.json"])
+    cpSync(new URL(`../../${path}`, import.meta.url), `${root}/${path}`, { recursive: true });
+  const stderr = `${name}: the npm packages of this clone are not installed. Run "npm ci" in ${root}, and try again.\n`;
+  expect(await attempt([`${root}/bin/${name}`, "--help"])).toEqual({ code: 1, stdout: "", stderr });
+});
 
+// Runs bin/skein in a chroot that has BusyBox but no glibc, like Alpine.
 describe.runIf(process.getuid?.() === 0)("without glibc", () => {
   let root: string;
 
