@@ -54,22 +54,17 @@ export function buildFetchCommand(url: string): readonly string[] {
   return ["timeout", "3", "wget", "-q", "-O", "-", url];
 }
 
-/**
- * Requests the demo page through each node, from the client host. Retries until the node responds, and returns the last
- * response.
- */
-export async function waitForPublishedPort(lab: Lab, reportProgress: (message: string) => void): Promise<string> {
-  let page = "";
+/** Requests the demo page through each node, from the client host. Retries until the node responds. */
+export async function waitForPublishedPort(lab: Lab, reportProgress: (message: string) => void): Promise<void> {
   for (const [index, node] of lab.nodes.entries()) {
     const command = buildFetchCommand(`http://${node.address}:${publishedPort}/`);
     const description = `port ${publishedPort} on ${node.name} to respond to the client`;
-    page = await until({ what: description, timeoutMs: responseTimeoutMs, everyMs: 200 }, async () => {
+    await until({ what: description, timeoutMs: responseTimeoutMs, everyMs: 200 }, async () => {
       const { code, stdout } = await lab.exec("client", command);
       return code === 0 && stdout;
     });
     reportProgress(`port ${publishedPort} responds on ${index + 1} of ${lab.nodes.length} nodes`);
   }
-  return page;
 }
 
 /** Resolves when the route has its certificate and its backends. On timeout, the error includes the route's problems. */

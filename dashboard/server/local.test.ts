@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   await dashboard?.close();
-  const secrets = ["ticket", "session"];
+  const secrets = ["session", "ticket", "second-ticket"];
   const { port: apiPort } = api.address() as AddressInfo;
   const secret = () => secrets.shift() ?? "";
   dashboard = await openDashboard({
@@ -56,8 +56,8 @@ function sendRequest(path, headers = {}, { method = "GET", body = "" } = {}) {
   });
 }
 
-function open() {
-  return sendRequest("/open", {}, { method: "POST", body: new URL(dashboard.link).hash.replace("#open=", "") });
+function open(link = dashboard.link) {
+  return sendRequest("/open", {}, { method: "POST", body: new URL(link).hash.replace("#open=", "") });
 }
 
 test("grants API access only to the first browser that opens the link", async () => {
@@ -69,6 +69,15 @@ test("grants API access only to the first browser that opens the link", async ()
   expect((await sendRequest("/api/services")).status).toBe(401);
   expect((await sendRequest("/api/services", { authorization: "Bearer guess" })).status).toBe(401);
   expect((await sendRequest("/api/services", { authorization: `Bearer ${session}` })).status).toBe(200);
+});
+
+test("signs in one more browser with each new link, and keeps the first browser signed in", async () => {
+  const first = await open();
+  const link = dashboard.createLink();
+  const second = await open(link);
+  expect((await open(link)).status).toBe(401);
+  for (const { text } of [first, second])
+    expect((await sendRequest("/api/services", { authorization: `Bearer ${text}` })).status).toBe(200);
 });
 
 test("rejects requests with an unexpected Host header", async () => {

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Server as Listener } from "node:net";
 import type { Duplex } from "node:stream";
 import { type ApiAccess, proxyRequest } from "./api-proxy.ts";
 import { BrowserSession } from "./session.ts";
@@ -12,19 +12,24 @@ export interface DashboardOptions {
   readonly api: ApiAccess;
   /** Generates an unguessable random string. */
   readonly generateSecret: () => string;
+  /** A listening socket that browsers reach at 127.0.0.1. By default, the dashboard listens on a free port. */
+  readonly listener?: Listener;
 }
 
 export interface Dashboard {
   /** A one-time link that signs in one browser. */
   readonly link: string;
+  /** Returns another one-time link. Browsers that are signed in stay signed in. */
+  createLink(): string;
   close(): Promise<void>;
 }
 
-/** Serves the dashboard on localhost. Only the browser that opens the link gets API access. */
-export async function openDashboard({ uiDirectory, api, generateSecret }: DashboardOptions): Promise<Dashboard> {
+/** Serves the dashboard on localhost. Only a browser that opens a link gets API access. */
+export async function openDashboard(options: DashboardOptions): Promise<Dashboard> {
+  const { uiDirectory, api, generateSecret, listener } = options;
   const serveStatic = createStaticHandler(uiDirectory);
   const server = createServer();
-  const port = await listen(server);
+  const port = await listen(server, listener);
   const host = `127.0.0.1:${port}`;
   const browserSession = new BrowserSession(host, generateSecret);
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
@@ -41,8 +46,10 @@ export async function openDashboard({ uiDirectory, api, generateSecret }: Dashbo
     socket.once("close", () => terminals.delete(socket));
     if (!browserSession.isAuthenticated(request) || !openTerminal(request, socket, head, api)) socket.destroy();
   });
+  const createLink = (): string => `http://${host}/#open=${browserSession.issueTicket()}`;
   return {
-    link: `http://${host}/#open=${browserSession.ticket}`,
+    link: createLink(),
+    createLink,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
@@ -66,10 +73,10 @@ function redeemTicket(request: IncomingMessage, response: ServerResponse, browse
   });
 }
 
-function listen(server: Server): Promise<number> {
+function listen(server: Server, listener: Listener | undefined): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     // The cast is safe, because the server listens on TCP.
-    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port));
+    server.listen(listener ?? { host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port));
   });
 }

@@ -1,27 +1,31 @@
 import type { IncomingMessage } from "node:http";
 
 /**
- * Authenticates a single browser. Any local process or web page can connect to the port, but only the dashboard page
+ * Authenticates one browser per ticket. Any local process or web page can connect to the port, but only the dashboard page
  * has the session token. The page keeps the token in per-origin browser storage, and sends it with each request.
  */
 export class BrowserSession {
-  /** A one-time ticket that is exchanged for the session token. */
-  readonly ticket: string;
+  readonly #unusedTickets = new Set<string>();
+  readonly #generateSecret: () => string;
   readonly #session: string;
   readonly #host: string;
-  #isRedeemed = false;
 
   constructor(host: string, secret: () => string) {
-    this.ticket = secret();
+    this.#generateSecret = secret;
     this.#session = secret();
     this.#host = host;
   }
 
+  /** Returns a one-time ticket that is exchanged for the session token. */
+  issueTicket(): string {
+    const ticket = this.#generateSecret();
+    this.#unusedTickets.add(ticket);
+    return ticket;
+  }
+
   /** Returns the session token to the first caller that presents the ticket. */
   redeem(ticket: string): string | undefined {
-    if (ticket !== this.ticket || this.#isRedeemed) return undefined;
-    this.#isRedeemed = true;
-    return this.#session;
+    return this.#unusedTickets.delete(ticket) ? this.#session : undefined;
   }
 
   isAuthenticated(request: IncomingMessage): boolean {

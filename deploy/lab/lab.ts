@@ -7,6 +7,7 @@ import { removeCgroups } from "./cgroups.ts";
 import { formCluster } from "./cluster.ts";
 import { startDaemons } from "./daemons.ts";
 import { ensureImage, type ImageFile, loadImage } from "./engine-images.ts";
+import { stopGateway } from "./gateway/control.ts";
 import { findLeftovers, listNetns, removeDirectories } from "./leftovers.ts";
 import { withLock } from "./lock.ts";
 import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot } from "./plan.ts";
@@ -96,6 +97,7 @@ export class Lab {
   /** Removes the lab and all its resources, regardless of its state. Throws if anything is left over. */
   async down(): Promise<void> {
     await withLock(`lab ${this.name}`, async () => {
+      await stopGateway(this.name);
       for (const init of findInitProcesses(readProcesses(), this.name)) process.kill(init.pid, "SIGKILL");
       const description = `the processes of lab ${this.name} to exit`;
       await until(

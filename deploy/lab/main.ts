@@ -5,6 +5,7 @@ import { requireLabPrerequisites } from "../setup/setup.ts";
 import { attach } from "../tools/command.ts";
 import { createStepPrinter } from "../tools/steps.ts";
 import { formatTable } from "../tools/table.ts";
+import { formatLinks, requestLinks } from "./gateway/control.ts";
 import { Lab } from "./lab.ts";
 import { defaultLab } from "./plan.ts";
 import type { DaemonStatus, HostStatus } from "./status.ts";
@@ -92,6 +93,10 @@ function registerFaultCommands(): void {
 }
 
 function registerUtilityCommands(): void {
+  program
+    .command("links")
+    .description("print the address of the example, and a new one-time link to the dashboard")
+    .action(async () => console.log(formatLinks(await requestLinks(getSelectedLab().name))));
   program
     .command("env <host>")
     .description("print the DOCKER_HOST setting for the host")

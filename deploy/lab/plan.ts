@@ -70,6 +70,8 @@ export function getLabPaths(lab: string) {
     runDirectory: `${runRoot}/${lab}`,
     stateDirectory: `${stateRoot}/${lab}`,
     sizeFile: `${stateRoot}/${lab}/lab.json`,
+    gatewaySocket: `${runRoot}/${lab}/gateway.sock`,
+    gatewayLog: `${stateRoot}/${lab}/gateway.log`,
     cgroup: `skein-lab/${lab}`,
   } as const;
 }

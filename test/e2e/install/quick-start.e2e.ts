@@ -1,9 +1,9 @@
-import { spawn } from "node:child_process";
-import { existsSync, readFileSync, statSync, utimesSync } from "node:fs";
-import { createInterface } from "node:readline";
-import { afterAll, describe, expect, test } from "vitest";
-import { assertPresent } from "../../../base/assert.ts";
-import { attempt } from "../../../deploy/tools/command.ts";
+import { readFileSync, statSync } from "node:fs";
+import { get } from "node:http";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parseLinks } from "../../../deploy/lab/gateway/test/links.ts";
+import { getLabPaths } from "../../../deploy/lab/plan.ts";
+import { attempt, run } from "../../../deploy/tools/command.ts";
 import {
   docker,
   eventually,
@@ -27,22 +27,27 @@ function runAsUser(line: string): Promise<{ code: number; stdout: string; stderr
   return attempt(["sh", "-c", line], { directory: root });
 }
 
-/** Runs a `skein dashboard` command line, and returns the HTML of the link that it prints. */
-async function fetchDashboard(line: string): Promise<string> {
-  // Run the command in its own process group, so that it can be stopped. npm does not forward signals through its
-  // shell.
-  const child = spawn("sh", ["-c", line], { cwd: root, detached: true, stdio: ["ignore", "pipe", "inherit"] });
-  for await (const output of createInterface(child.stdout)) {
-    const link = /^The dashboard is at (\S+)/.exec(output)?.[1];
-    if (link === undefined) continue;
-    try {
-      return await (await fetch(link)).text();
-    } finally {
-      process.kill(-assertPresent(child.pid, "the command's PID"));
-    }
-  }
-  throw new Error(`${line} exited without printing a link`);
+/** The links and the dashboard session of a browser that was opened after the first `npm start`. */
+let example: URL;
+let dashboard: URL;
+let session: string;
+
+function redeem(link: URL): Promise<Response> {
+  return fetch(new URL("/open", link), { method: "POST", body: link.hash.replace("#open=", "") });
 }
+
+function listNodes(token: string): Promise<Response> {
+  return fetch(new URL("/api/nodes", dashboard), { headers: { authorization: `Bearer ${token}` } });
+}
+
+async function fetchExample(): Promise<string> {
+  return (await fetch(example)).text();
+}
+
+beforeAll(async () => {
+  ({ example, dashboard } = parseLinks((await runAsUser("npm run --silent lab -- links")).stdout));
+  session = await (await redeem(dashboard)).text();
+});
 
 afterAll(async () => {
   await docker("m1", "stack", "rm", "counter");
@@ -50,7 +55,7 @@ afterAll(async () => {
 });
 
 describe("the quick start", () => {
-  test("`npm start` creates a cluster with the demo stack", async () => {
+  test("a second `npm start` keeps the cluster, the demo stack, the addresses and the dashboard session", async () => {
     await waitUntilHealthy();
     const before = (await runningContainers()).map(({ id }) => id).sort();
     expect(before).toHaveLength(9);
@@ -59,23 +64,34 @@ describe("the quick start", () => {
     for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
     expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
     expect((await runningContainers()).map(({ id }) => id).sort()).toEqual(before);
+    const links = parseLinks(again.stdout);
+    expect([links.example.href, links.dashboard.origin]).toEqual([example.href, dashboard.origin]);
+    expect(await fetchExample()).toMatch(/^count: \d+$/m);
+    expect(await (await listNodes(session)).json()).toHaveLength(5);
+    expect((await redeem(links.dashboard)).status).toBe(200);
     // Temporary files must be in the lab's directory. Any files that a killed engine leaves behind are then removed
     // with the lab.
     const temporary = await lab.exec("m1", ["mktemp", "--dry-run"]);
     expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
   });
 
-  test("`npm start` prints a command that builds and serves the dashboard", async () => {
-    const { stdout } = await runAsUser("npm start --silent");
-    const command = assertPresent(/^Open the dashboard:\n +(.+)$/m.exec(stdout)?.[1], "the dashboard command");
-    // Mark the build as outdated instead of removing it, because other suites are using the build at the same time.
-    const builtPage = `${root}/dist/skein/web/index.html`;
-    if (existsSync(builtPage)) utimesSync(builtPage, 0, 0);
-    expect(await fetchDashboard(command)).toMatch(/<script type="module"[^>]* src="\/assets\//);
-    expect(statSync(builtPage).mtimeMs).toBeGreaterThan(0);
+  test("serves the dashboard only on loopback, and only to browsers that have opened a link", async () => {
+    expect(await (await fetch(dashboard)).text()).toMatch(/<script type="module"[^>]* src="\/assets\//);
+    expect((await redeem(dashboard)).status).toBe(401);
+    expect((await listNodes("guess")).status).toBe(401);
+    const headers = { host: `other.example:${dashboard.port}` };
+    const status = await new Promise((resolve, reject) =>
+      get(dashboard, { headers }, (response) => resolve(response.resume().statusCode)).on("error", reject),
+    );
+    expect(status).toBe(421);
+    for (const { port } of [example, dashboard]) {
+      const { stdout } = await run(["ss", "--tcp", "--listening", "--numeric", "--no-header", `sport = :${port}`]);
+      expect(splitLines(stdout.trim()).map((line) => line.split(/ +/)[3])).toEqual([`127.0.0.1:${port}`]);
+    }
+    expect(statSync(getLabPaths(lab.name).gatewaySocket).mode & 0o077).toBe(0);
   });
 
-  test("runs every command in the README and gets the documented output", async () => {
+  test("runs every command in the README, and keeps both links working while m1 is off", async () => {
     const [list, page, kill, tasks, start, ...more] = readShellCommands("README.md");
     expect(more).toEqual([]);
     const nodes = await runAsUser(list ?? "");
@@ -91,19 +107,13 @@ describe("the quick start", () => {
     await eventually("web tasks on other nodes", async () => {
       const { code, stdout } = await runAsUser(tasks ?? "");
       const running = splitLines(stdout.trim()).filter((line) => / Running +Running /.test(line));
-      return code === 0 && running.length === 3 && running.every((line) => !line.includes(" w1 "));
+      return code === 0 && running.length === 3 && running.every((line) => !line.includes(" m1 "));
     });
+    await eventually("the example to respond", async () => /^count: \d+$/m.test(await fetchExample().catch(() => "")));
+    await eventually("the dashboard to reach another manager", async () => (await listNodes(session)).ok);
     expect((await runAsUser(start ?? "")).code).toBe(0);
     await waitUntilHealthy();
     await waitForContainers("counter_agent", 5);
-    await waitForContainers("counter_web", 3);
-  });
-
-  test("`npm start` restores the same cluster after all processes are killed", async () => {
-    const before = splitLines(await docker("m1", "node", "ls", "-q")).sort();
-    await Promise.all(nodeNames.map((host) => lab.kill(host)));
-    expect((await runAsUser("npm start --silent")).code).toBe(0);
-    expect(splitLines(await docker("m1", "node", "ls", "-q")).sort()).toEqual(before);
     await waitForContainers("counter_web", 3);
   });
 });
