@@ -6,7 +6,7 @@ import {
   summarizeMissingCapability,
 } from "../model/compat/capabilities.ts";
 import { usesReadOnlySocket } from "../model/labels/container.ts";
-import { findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
+import { findDataPathFault, findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
 import { conditionKinds, conditionRules, getConditions, getEffects } from "../model/node/condition.ts";
 import { formatCause } from "../model/node/condition-message.ts";
 import type { Node } from "../model/node/node.ts";
@@ -27,8 +27,16 @@ import {
   describeUnmetConstraints,
 } from "./reasons.ts";
 
+/**
+ * The node conditions that a placement accepts: none, those that do not make tasks leave the node, or all. The scheduler
+ * tries them in this order.
+ */
+export type Tolerance = "none" | "nonEvacuating" | "all";
+
 /** The requirements that a node must meet to run a group of identical tasks. */
 export interface Requirements {
+  /** Defaults to `none`, which suits every optional placement, such as a rebalance. */
+  readonly tolerance?: Tolerance;
   readonly spec: TaskSpec;
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
@@ -257,26 +265,43 @@ const imageStoreFilter = createCapabilityFilter(
   "this version of Skein cannot run pushed images: upgrade the node",
 );
 
-/** One filter for each node condition that rejects all tasks. The `networks` filter covers networked tasks. */
+/** Standalone containers are exempt from the condition filters, because the user has already chosen the node. */
+function getTolerance({ spec, tolerance = "none" }: Requirements): Tolerance {
+  return spec.Runtime === "attachment" ? "all" : tolerance;
+}
+
+/** One filter for each node condition that makes the node the last resort for all tasks. */
 const conditionFilters = conditionKinds
-  .filter((kind) => conditionRules[kind].rejects === "all")
+  .filter((kind) => conditionRules[kind].lastResortFor === "all")
   .map((kind) => {
     const getReasons = (node: Node): readonly string[] =>
       getConditions(node)
-        .filter((condition) => condition.kind === kind && getEffects(condition).rejects === "all")
+        .filter((condition) => condition.kind === kind && getEffects(condition).lastResortFor === "all")
         .map(formatCause);
     return createNodeFilter({
-      name: kind === "disk-full" ? "disk" : "condition", // Tasks store the name, and older versions wrote "disk".
-      // Standalone containers are exempt, because the user has already chosen the node.
-      cacheKey: ({ spec }) => spec.Runtime !== "attachment",
-      appliesTo: (isScheduled) => isScheduled,
+      name: "condition",
+      cacheKey: getTolerance,
+      appliesTo: (tolerance) =>
+        conditionRules[kind].evacuates === undefined ? tolerance === "none" : tolerance !== "all",
       admits: (_, node) => getConditions(node).length === 0 || getReasons(node).length === 0,
       explain: (nodes) => `${conditionRules[kind].label} on ${formatNodeCount(nodes)}`,
       reasons: (_, node) => getReasons(node),
     });
   });
 
-/** All filters. The filters from swarmkit come first, in their original order. Skein's own filters follow. */
+const dataPathFilter = createNodeFilter({
+  name: "condition",
+  cacheKey: (requirements) => (getTolerance(requirements) === "all" ? [] : (requirements.networkNeeds ?? [])),
+  appliesTo: (needs) => needs.length > 0,
+  admits: (needs, node) => findDataPathFault(needs, node) === undefined,
+  explain: (nodes) => `no data path on ${formatNodeCount(nodes)}`,
+  reasons: (needs, node) => [findDataPathFault(needs, node) ?? []].flat(),
+});
+
+/**
+ * All filters. The filters from swarmkit come first, in their original order. Skein's own filters follow. The condition
+ * filters come last, so that an explanation names a condition only if nothing else excludes the node.
+ */
 export const filters: readonly Filter[] = [
   availabilityFilter,
   resources,
@@ -294,6 +319,7 @@ export const filters: readonly Filter[] = [
   secretEnvFilter,
   oneOffInputFilter,
   ...conditionFilters,
+  dataPathFilter,
 ];
 
 /**

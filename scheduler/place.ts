@@ -14,6 +14,7 @@ import {
   findRejectingFilter,
   getCacheKey,
   type Requirements,
+  type Tolerance,
 } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
 import type { ReleasedResources } from "./free-resources.ts";
@@ -25,6 +26,7 @@ import { type Candidate, createSpread, getSpreadLabels, type Spread } from "./sp
 
 /** Tasks with the same service and spec. They are placed together, so that the filters run only once. */
 export interface Group {
+  readonly tolerance?: Tolerance;
   readonly spec: TaskSpec;
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
@@ -129,6 +131,7 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
   const node = predecessor?.nodeId;
   return {
     spec,
+    tolerance: group.tolerance ?? "none",
     demand: getDemand(spec, ports),
     constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],

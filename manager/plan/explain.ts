@@ -11,8 +11,9 @@ import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isReplica } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/task.ts";
-import { getRejectionReasons } from "../../scheduler/filter.ts";
+import { getRejectionReasons, type Requirements, type Tolerance } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
+import { findTolerance } from "../../scheduler/last-resort.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
 import { staysDuringDrain } from "../volume/move-checks.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
@@ -53,14 +54,15 @@ export function explainService(
 
 /**
  * Returns a function that lists the reasons why the scheduler would reject a node for the next task. Volumes are not
- * taken into account.
+ * taken into account. Without a tolerance, a node is rejected if it is only a last resort.
  */
 export function createPlacementCheck(
   view: View,
   service: Service,
   holds: readonly CapacityHold[] = [],
+  tolerance: Tolerance = "none",
 ): (node: Node) => readonly string[] {
-  const { requirements, clusterIndex } = getNextTaskRequirements(view, getServingService(service));
+  const { requirements, clusterIndex } = getNextTaskRequirements(view, getServingService(service), tolerance);
   clusterIndex.heldCapacity.set(holds);
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
 }
@@ -69,13 +71,13 @@ export function createPlacementCheck(
 export function findPlacementProblem(view: View, service: Service, nodeId: NodeId): string | undefined {
   const node = view.node(nodeId);
   if (node === undefined) return undefined;
-  const reasons = createPlacementCheck(view, service)(node);
+  const reasons = createPlacementCheck(view, service, [], "all")(node);
   if (reasons.length === 0) return undefined;
   const hostname = getHostname(node);
   return `the task cannot run on ${hostname}: ${reasons.join("; ")} (to list the tasks there, run "skein node ps ${hostname}")`;
 }
 
-function getNextTaskRequirements(view: View, service: ConfiguredService) {
+function getNextTaskRequirements(view: View, service: ConfiguredService, tolerance: Tolerance = "none") {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const pendingSuccessor = [...view.tasksOfService(service.id)].find((task) => isPlacedAlone(task));
@@ -83,6 +85,7 @@ function getNextTaskRequirements(view: View, service: ConfiguredService) {
   const requirements = buildRequirements(
     {
       ...buildGroup(service, { view, clusterIndex }),
+      tolerance,
       ...(predecessor === undefined ? {} : { predecessor }),
     },
     serviceLoad,
@@ -99,13 +102,16 @@ function createNodeEvaluator(
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const isNewSpec = waiting.length > 0 && !waiting.some(isReplica);
   const next = isNewSpec ? getRequestedService(service) : getServingService(service);
-  const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, next);
+  const { requirements: strict, clusterIndex, serviceLoad } = getNextTaskRequirements(view, next);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const waitingSlotsByNode = ignoresVolumes ? new Map<NodeId, number[]>() : getSlotsAwaitingVolumeNode(service, view);
   const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
   const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverHolds(view);
   clusterIndex.heldCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
+  const isPreassigned = isGlobal || (!ignoresVolumes && waiting.some(({ nodeId }) => nodeId !== undefined));
+  const tolerance = isPreassigned ? "all" : findTolerance(strict, clusterIndex.fleet, waiting);
+  const requirements: Requirements = { ...strict, tolerance };
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);

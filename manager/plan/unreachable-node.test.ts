@@ -44,8 +44,8 @@ function createService(world: TestLeader, uses: "overlay" | "ingress" | "host po
 }
 
 test.each([
-  ["overlay", { meshReach: "none" }, undefined, false],
-  ["ingress", { meshReach: "none" }, undefined, false],
+  ["overlay", { meshReach: "none" }, undefined, true],
+  ["ingress", { meshReach: "none" }, undefined, true],
   ["host port", { meshReach: "none" }, undefined, true],
   ["overlay", { meshReach: "probing" }, undefined, true],
   ["overlay", { meshReach: "workers" }, undefined, true],
@@ -66,10 +66,10 @@ test.each([
 
 test("places a pending task as soon as its node can reach a manager again", () => {
   const world = withWorker();
-  report(world, { meshReach: "none" });
+  report(world, { meshReach: "workers" }, behindRouter);
   createService(world, "overlay");
   expect(isPlaced(world)).toBe(false);
-  report(world, { meshReach: "managers" });
+  report(world, { meshReach: "managers" }, behindRouter);
   expect(isPlaced(world)).toBe(true);
 });
 

@@ -67,10 +67,8 @@ const requirements = {
   },
   reachability: {
     appliesTo: needsDataPath,
-    check(node) {
-      const condition = findCondition(node, ({ rejects }) => rejects === "networked");
-      return getUnreachableReason(node) ?? (condition && formatCause(condition));
-    },
+    // A node that reaches no other node is handled by `findDataPathFault`.
+    check: (node) => (node.description?.meshReach === "none" ? undefined : getUnreachableReason(node)),
   },
   unencryptedPath: {
     appliesTo: (spec, view) =>
@@ -129,8 +127,16 @@ export function getNetworkRequirements(
 
 /** Returns a reason for each requirement that the node does not meet. */
 export function findUnmetRequirements(required: readonly NetworkRequirement[], node: Node): readonly string[] {
-  return required.flatMap((requirement) => {
-    if (typeof requirement === "string") return requirements[requirement].check(node) ?? [];
-    return requirement.reachableOr === node.id ? [] : (getUnreachableReason(node) ?? []);
-  });
+  return required.flatMap((name) => (typeof name === "string" ? (requirements[name].check(node) ?? []) : []));
+}
+
+/** Returns the reason why other nodes could not reach the task on this node, which is then the task's last resort. */
+export function findDataPathFault(required: readonly NetworkRequirement[], node: Node): string | undefined {
+  const needsPath = required.some((name) =>
+    typeof name === "string" ? name === "reachability" : name.reachableOr !== node.id,
+  );
+  if (!needsPath) return undefined;
+  if (node.description?.meshReach === "none") return getUnreachableReason(node);
+  const condition = findCondition(node, ({ lastResortFor }) => lastResortFor === "networked");
+  return condition && formatCause(condition);
 }

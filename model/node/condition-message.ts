@@ -25,9 +25,9 @@ function describeEffect(condition: NodeCondition): string | undefined {
   if (conditionRules[condition.kind].evacuates !== undefined) {
     if (condition.state === "widespread") return "no tasks move, because at least half of the nodes are affected";
     if (condition.state === "unconfirmed") return "no tasks move, because no healthy node confirms the fault";
-    return "stateless tasks move to other nodes";
+    return "stateless tasks move to other nodes that can run them";
   }
-  const { rejects, isAvoided } = getEffects(condition);
-  if (rejects !== undefined) return "the node accepts no new tasks";
+  const { lastResortFor, isAvoided } = getEffects(condition);
+  if (lastResortFor !== undefined) return "the node gets only the tasks that no other node can run";
   return isAvoided && "new tasks prefer other nodes";
 }

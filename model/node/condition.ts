@@ -5,12 +5,13 @@ import type { Node } from "./node.ts";
 /** The tasks that an effect applies to. `networked` tasks use an overlay network or the routing mesh. */
 type TaskScope = "all" | "networked";
 
+/** No effect keeps a task from the only node where it can run. A condition only makes other nodes preferable. */
 export interface ConditionEffects {
-  /** The node accepts none of these tasks. */
-  readonly rejects?: TaskScope;
-  /** The node gets a new task only if no other node can run that task. */
+  /** The node gets these tasks only if no other node can run them. It is no target for a rebalance or a volume move. */
+  readonly lastResortFor?: TaskScope;
+  /** The node ranks below healthy nodes, but above a node where the service keeps failing. */
   readonly isAvoided?: true;
-  /** These tasks move to other nodes, if they are stateless. */
+  /** These tasks move to other nodes, if they are stateless and another node can run them. */
   readonly evacuates?: TaskScope;
   /** When the node reconnects, the running replacements of its tasks are kept. */
   readonly keepsReplacements?: true;
@@ -24,13 +25,13 @@ interface ConditionRule extends ConditionEffects {
 }
 
 const rules = {
-  "disk-full": { label: "disk full", level: "error", delayMs: 0, rejects: "all" },
-  "runtime-hung": { label: "runtime hung", level: "error", delayMs: 10_000, rejects: "all", evacuates: "all" },
+  "disk-full": { label: "disk full", level: "error", delayMs: 0, lastResortFor: "all" },
+  "runtime-hung": { label: "runtime hung", level: "error", delayMs: 10_000, lastResortFor: "all", evacuates: "all" },
   "no-data-path": {
     label: "no data path",
     level: "error",
     delayMs: 15_000,
-    rejects: "networked",
+    lastResortFor: "networked",
     evacuates: "networked",
   },
   "disk-hung": { label: "disk hung", level: "error", delayMs: 0, isAvoided: true },
@@ -87,7 +88,7 @@ export function findCondition(
   return node && getConditions(node).find((condition) => matches(getEffects(condition)));
 }
 
-/** Whether the scheduler ranks the node below all other nodes. */
+/** Whether the scheduler ranks the node below healthy nodes. */
 export function isAvoided(node: Node): boolean {
   return node.conditions !== undefined && findCondition(node, (effects) => effects.isAvoided) !== undefined;
 }

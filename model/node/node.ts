@@ -145,8 +145,8 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
   /** The data directories (of the Docker Engine or skeind) whose disk is nearly full. */
   readonly fullDisks?: readonly string[];
   /**
-   * The data directories (of the Docker Engine or skeind) whose disk has no free space or inodes. A node with such a
-   * disk accepts no new tasks.
+   * The data directories (of the Docker Engine or skeind) whose disk has no free space or inodes. Such a node gets
+   * only the tasks that no other node can run.
    */
   readonly exhaustedDisks?: readonly string[];
   /** The operation that hangs in the container runtime, although the engine responds. Empty or absent if none hangs. */

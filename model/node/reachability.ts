@@ -52,9 +52,8 @@ export function getUnreachableReason(node: Node): string | undefined {
 }
 
 /**
- * Returns the manager that still accepts tasks when every node is unreachable on the data plane. Without this fallback,
- * all scheduling would stop if a user added a second manager whose UDP port is blocked. The fallback is safe because
- * tasks on a single node need no cross-node traffic.
+ * Returns the manager that tasks prefer when every node is unreachable on the data plane, for example because a user has
+ * added a second manager whose UDP port is blocked. Tasks on a single node need no cross-node traffic.
  */
 export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
   let fallbackManager: Node | undefined;

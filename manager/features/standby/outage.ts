@@ -13,7 +13,7 @@ export function explainOutage(view: View, { service, slot, nodeId }: ReplicaOnNo
   const node = standby && view.node(standby.to);
   if (standby === undefined || node === undefined) return [];
   const otherHolds = listFailoverHolds(view).filter((hold) => hold.serviceId !== service.id || hold.slot !== slot);
-  const [obstacle = standby.taskError] = createPlacementCheck(view, service, otherHolds)(node);
+  const [obstacle = standby.taskError] = createPlacementCheck(view, service, otherHolds, "all")(node);
   const copy = `${getHostname(node)} has a standby copy (${formatAge(now - standby.capturedAt)} old)`;
   return [obstacle === undefined ? copy : `${copy}, but could not run the task: ${obstacle}`];
 }

@@ -13,8 +13,9 @@ import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
 import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
 import { Host } from "../../../scheduler/host.ts";
+import { LastResortSelector } from "../../../scheduler/last-resort.ts";
 import { getDemand, getHostPorts } from "../../../scheduler/load.ts";
-import { buildRequirements, confirmPlacement, type Group, place } from "../../../scheduler/place.ts";
+import { buildRequirements, confirmPlacement, type Group } from "../../../scheduler/place.ts";
 import { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -219,7 +220,7 @@ class GroupPlacer {
     const predecessor = this.isSingleTaskGroup ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
     const supersededCopies = this.#findSupersededCopies(first);
     const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), supersededCopies);
-    const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
+    const selector = new LastResortSelector(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
     for (const { id } of this.#group.inOrder()) {
@@ -229,9 +230,11 @@ class GroupPlacer {
         volumeLocator === undefined ? waiting : this.#pinToVolumeNode(waiting, volumeLocator, { group, serviceLoad });
       if (!writeWithinBudget(this.#draft, this.#cycle, waiting, task, first)) return false;
       if (task.nodeId !== undefined || this.#tasksAwaitingVolumes.has(id)) continue;
-      const host = explanation === undefined ? selector.best() : undefined;
+      const host = selector.best(task);
       if (host === undefined && explanation === undefined) {
-        this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
+        // This tolerance explains every task of the group, because the condition filters come last.
+        const requirements = buildRequirements({ ...group, tolerance: "nonEvacuating" }, serviceLoad);
+        this.failure = new PlacementFailure(requirements, this.#cycle.clusterIndex.fleet);
         const { text, filters } = this.failure.explanation;
         const causes = supersededCopies.slice(0, 1).map((copy) => explainSupersededCopy(this.#draft, task, copy));
         explanation = { text: [text, ...causes].join("; "), filters };
@@ -297,7 +300,7 @@ class GroupPlacer {
   confirmPreassignedTasks(): boolean {
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
-    const group = this.#buildGroup(first);
+    const group: Group = { ...this.#buildGroup(first), tolerance: "all" };
     for (const { id } of this.#group.inOrder()) {
       if (!this.#group.open.has(id)) continue;
       if (this.#deferIfServed()) break;

@@ -54,13 +54,13 @@ export function reconcileGlobal(
 }
 
 /**
- * Whether an update must skip this slot because its node accepts no new tasks. The slot is not skipped if its new task
- * is already assigned to the node.
+ * Whether an update must skip this slot, because its node accepts no new tasks or cannot stop the old task. The slot is
+ * not skipped if its new task is already assigned to the node.
  */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
-  const rejectsTasks = findCondition(node, ({ rejects }) => rejects === "all") !== undefined;
-  return (!acceptsNewTasks(node) || rejectsTasks) && !isPrepared;
+  const isHung = findCondition(node, ({ evacuates }) => evacuates === "all") !== undefined;
+  return (!acceptsNewTasks(node) || isHung) && !isPrepared;
 }
 
 /** Whether tasks may be started on the node now. */

@@ -1,9 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/network/encryption.ts";
+import { conditionRules, findCondition } from "../../../model/node/condition.ts";
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
+import { isAssigned, isRunning, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
 import type { ClusterIndex } from "../index/cluster-index.ts";
@@ -77,8 +78,8 @@ function getLossReason(
   if (node.spec.Availability === "drain" && !staysDuringDrain(service, task, node))
     return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
-  if (getEvacuationTime(task, node, service, view) <= now || yieldsToReplacement(task, node, slot, { service, view }))
-    return "impaired";
+  const mustLeave = getEvacuationTime(task, node, service, view) <= now && !isStartingAsLastResort(task, node);
+  if (mustLeave || yieldsToReplacement(task, node, slot, { service, view })) return "impaired";
   if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
@@ -86,6 +87,16 @@ function getLossReason(
   // An update can remove a constraint without replacing the task. The task's own spec then still contains the old
   // constraint, but the task may stay on its node until a rolling update replaces it.
   return satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node) ? undefined : "unfit";
+}
+
+/**
+ * Whether the task got its node in spite of the node's condition, and is not running yet. A replacement would get the
+ * same node. Once the task runs, it moves as soon as another node can run it.
+ */
+function isStartingAsLastResort(task: Task, node: Node): boolean {
+  const condition = findCondition(node, ({ evacuates }) => evacuates !== undefined);
+  if (condition === undefined || isRunning(task)) return false;
+  return task.meta.createdAt >= condition.since + conditionRules[condition.kind].delayMs;
 }
 
 /** Whether the task can no longer reach an encrypted network, because its node has stopped supporting encryption. */

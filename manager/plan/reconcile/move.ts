@@ -108,7 +108,8 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
 
 /**
  * Cancels a move that is no longer needed because the original task can stay on its node. Stops the replacement task,
- * unless that task is already running.
+ * unless that task is already running. Also stops a replacement that a node condition keeps pending after the original
+ * task has ended. The restart policy then applies, and its task may use that node.
  */
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
@@ -118,13 +119,18 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
   );
   const tasksToStop = successors.filter(
     (evaluation) =>
-      !stayingTasks.includes(evaluation) && stayingTasks.some(({ task }) => task.id === evaluation.task.replaces),
+      isBlockedByCondition(evaluation.task) ||
+      (!stayingTasks.includes(evaluation) && stayingTasks.some(({ task }) => task.id === evaluation.task.replaces)),
   );
   const actions = setDesiredStates(
     tasksToStop.map(({ task }) => task),
     "shutdown",
   );
   return actions.length === 0 ? undefined : createMovingResult(actions);
+}
+
+function isBlockedByCondition({ status: { state, blocked } }: Task): boolean {
+  return state === "pending" && blocked?.kind === "noNode" && blocked.filters.includes("condition");
 }
 
 /**

@@ -124,7 +124,7 @@ describe("a full disk", () => {
     await untilHealthy(m1, m3);
   });
 
-  test("a worker with a full disk keeps its existing tasks running", async () => {
+  test("a worker with a full disk keeps its tasks running, and gets a task that no other node can run", async () => {
     const m1 = await startFirstManager();
     const w1 = await joinNode(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${getNodeId(w1)}`] };
@@ -141,14 +141,9 @@ describe("a full disk", () => {
     fill(w1);
     await until("the report", async () => (await inspect(m1, w1)).Status.Message?.includes(w1.stateDir));
     await create("new");
-    expect(await statusOf("new")).toMatchObject({
-      State: "pending",
-      Err: expect.stringMatching("disk full on 1 node"),
-    });
+    await until("the new task", async () => (await statusOf("new")).State === "running");
     expect(JSON.stringify((await m1.request("GET", "/skein/v1/services/new/explain")).body)).toContain(w1.stateDir);
     expect((await statusOf("old")).State).toBe("running");
-    free(w1);
-    await until("the new task", async () => (await statusOf("new")).State === "running");
   });
 
   test("makes `swarm init` and `swarm join` fail with an error that names the directory", async () => {

@@ -76,8 +76,9 @@ export class FaultInvariants {
 
   #checkTask(state: State, task: Task, before: Task | undefined): void {
     if (before === undefined && task.evacuates === true) this.#checkEvacuation(state, task);
-    if (isLive(task) && isAssigned(task) && (before === undefined || !isAssigned(before)))
-      assertInvariant(!isActive(getNode(state, task), "runtime-hung"), `${task.id} was placed on a hung node`);
+    // A hung node is the last resort of other tasks, but a move to such a node gains nothing.
+    if (task.evacuates === true && isLive(task) && isAssigned(task) && (before === undefined || !isAssigned(before)))
+      assertInvariant(!isActive(getNode(state, task), "runtime-hung"), `${task.id} was moved to a hung node`);
     const { failedOn = [] } = task.restart ?? {};
     assertInvariant(failedOn.length <= 2, `${task.id} follows ${failedOn.length} retries without a backoff`);
     if (isAvailable(task) && failedOn.some((id) => this.#faults.has(id, "mount")))

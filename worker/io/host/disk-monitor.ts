@@ -60,8 +60,8 @@ export class DiskMonitor {
     if (exhaustedDirectories.join() === this.#exhaustedDirectories.join()) return;
     this.#exhaustedDirectories = exhaustedDirectories;
     if (exhaustedDirectories.length > 0)
-      log("error", "disk full: this node will not accept new tasks", { directories: exhaustedDirectories.join(", ") });
-    else log("info", "disk space is available again: this node accepts new tasks", {});
+      log("error", "disk full: new tasks prefer other nodes", { directories: exhaustedDirectories.join(", ") });
+    else log("info", "disk space is available again", {});
     onChange(exhaustedDirectories);
   }
 
