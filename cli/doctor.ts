@@ -34,7 +34,10 @@ export const doctor = command({
 });
 
 function formatReport({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport): string {
-  const table = alignColumns(["CHECK\tRESULT", ...Checks.map((check) => `${check.Check}\t${formatResult(check)}`)]);
+  // If no node could be tested, that is the reason for every skipped check.
+  const hasTestedNode = Checks.some(({ Check, Passed }) => Check === "node" && Passed > 0);
+  const results = Checks.map((check) => `${check.Check}\t${formatResult(check, hasTestedNode)}`);
+  const table = alignColumns(["CHECK\tRESULT", ...results]);
   const lines = [
     ...formatFindings(Findings),
     ...(Omitted > 0 ? [`${Omitted} more findings are not shown.`] : []),
@@ -52,10 +55,10 @@ const skippedCheckReasons: Partial<Record<DoctorCheck, string>> = {
   "public-address": "requires two ingress nodes, and a route whose host resolves",
 };
 
-function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary): string {
+function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary, hasTestedNode: boolean): string {
   const total = Passed + Warnings + Errors;
-  if (total === 0)
-    return skippedCheckReasons[Check] === undefined ? "not tested" : `not tested: ${skippedCheckReasons[Check]}`;
+  const reason = hasTestedNode ? skippedCheckReasons[Check] : undefined;
+  if (total === 0) return reason === undefined ? "not tested" : `not tested: ${reason}`;
   if (Errors > 0) return `FAILED (${Errors} of ${total})`;
   return Warnings > 0 ? `warning (${Warnings} of ${total})` : `ok (${total})`;
 }

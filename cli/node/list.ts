@@ -5,6 +5,7 @@ import type { Info, Node } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { filterFlag, formatFlag, type Listing, printList } from "../template/list.ts";
+import { warnAboutTwoManagers } from "./two-managers.ts";
 
 export const list = command({
   usage: "node ls [OPTIONS]",
@@ -29,6 +30,7 @@ export const list = command({
     const needsInfo = nodes.length > 0 && values.quiet !== true;
     const info = needsInfo ? await api.get<Info>("/info") : undefined;
     printList(terminal, buildNodeListing(nodes, info?.Swarm), values);
+    if (info?.Swarm.Managers === 2) await warnAboutTwoManagers({ api, terminal });
     return 0;
   },
 });

@@ -1,6 +1,7 @@
 import { type Command, type Context, command } from "../command.ts";
 import { forEachName } from "../for-each-name.ts";
 import { changeNode } from "./change.ts";
+import { warnAboutTwoManagers } from "./two-managers.ts";
 
 export const promote: Command = command({
   usage: "node promote NODE [NODE...]",
@@ -31,12 +32,15 @@ export const demote: Command = command({
   run: (context, _values, names) => setRole(context, names, "worker"),
 });
 
-function setRole(context: Context, names: readonly string[], role: "worker" | "manager"): Promise<number> {
-  return forEachName(context, names, async (name) => {
+async function setRole(context: Context, names: readonly string[], role: "worker" | "manager"): Promise<number> {
+  const exitCode = await forEachName(context, names, async (name) => {
     const before = await changeNode(context.api, name, (spec) => (spec.Role === role ? spec : { ...spec, Role: role }));
     if (before.Spec.Role === role) return `Node ${name} is already a ${role}.`;
     return role === "manager"
       ? `Node ${name} promoted to a manager in the swarm.`
       : `Manager ${name} demoted in the swarm.`;
   });
+  // A manager that has demoted itself can no longer list the nodes.
+  if (exitCode === 0 && role === "manager") await warnAboutTwoManagers(context);
+  return exitCode;
 }

@@ -80,7 +80,7 @@ async function readBackupKeys(
 }
 
 function formatRestoreReport(result: RestoreResult): string {
-  const { NodeID, Address, BackupCreatedAt, Services, PushedImages = 0, SuspendedJobs, OtherNodes } = result;
+  const { NodeID, Address, BackupCreatedAt, Services, PushedImages = 0, OtherNodes } = result;
   const replaced = OtherNodes.filter((node) => node.IsReplaced);
   // A single manager is a quorum, so it elects itself before it can be reconnected.
   const [first, second] = OtherNodes.filter((node) => node.WasManager);
@@ -88,6 +88,8 @@ function formatRestoreReport(result: RestoreResult): string {
   const otherNodes = OtherNodes.filter((node) => !node.IsReplaced && node !== onlyManager);
   const managers = otherNodes.filter((node) => node.WasManager);
   const reconnect = `    skein swarm reconnect ${Address}`;
+  const promotion =
+    otherNodes.length < 2 ? "" : ' Use "skein node promote" to bring the cluster back to three managers.';
   const paragraphs = [
     `Restored the backup from ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
     otherNodes.length > 0 &&
@@ -96,7 +98,7 @@ function formatRestoreReport(result: RestoreResult): string {
         : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
       `The previous managers (${formatNodeNames(managers)}) are now workers. Start and reconnect them one at a time. ` +
-        'If a quorum of the previous managers starts before reconnecting, they will form a separate cluster. Use "skein node promote" to bring the cluster back to three managers.',
+        `If a quorum of the previous managers starts before reconnecting, they will form a separate cluster.${promotion}`,
     onlyManager !== undefined &&
       `Warning: if the previous manager (${formatNodeNames([onlyManager])}) starts again, it continues as a separate cluster, with its own containers and data. ` +
         "Unless this is a drill, keep clients away from it. If it returns, run this command on it, and then join it again:\n\n    skein swarm leave --force",
@@ -105,22 +107,27 @@ function formatRestoreReport(result: RestoreResult): string {
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     PushedImages > 0 &&
       `The backup does not contain the layers of pushed images (images: ${PushedImages}). If "skein image ls" shows no available node for an image, push or deploy that image again.`,
-    SuspendedJobs.length > 0 &&
-      `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
-    result.SuspendedOrders === true &&
-      "Certificate orders and renewals are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
-    result.SuspendedBackups === true &&
-      'Scheduled backups and pruning are suspended. Restore lost volumes with "skein service recover". Then, unless this is a drill, run:\n\n    skein swarm resume',
-    result.SuspendedFollow === true &&
-      "Automatic image updates (skein.follow) are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
-    result.SuspendedDns === true &&
-      "Updates of DNS records are suspended. Unless this is a drill, check each node's label skein.public-address, and run:\n\n    skein swarm resume",
-    result.SuspendedHeartbeats === true &&
-      "Requests to heartbeat URLs are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
+    Services > 0 &&
+      'A service whose volumes were on a lost node waits for its data. Once that node is down, switch to its standby copy with "skein service failover SERVICE", or else restore its backup with "skein service recover --from-backup SERVICE".',
+    formatResumeStep(result),
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants were restored from the backup. If you rotated a token or revoked a grant after the backup was made, repeat that change.",
   ];
   return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
+}
+
+function formatResumeStep(result: RestoreResult): string | false {
+  const suspended = [
+    result.SuspendedJobs.length > 0 && `Scheduled jobs are suspended (${escapeLine(result.SuspendedJobs.join(", "))}).`,
+    result.SuspendedOrders === true && "Certificate orders and renewals are suspended.",
+    result.SuspendedBackups === true && "Scheduled backups and pruning are suspended.",
+    result.SuspendedFollow === true && "Automatic image updates (skein.follow) are suspended.",
+    result.SuspendedDns === true &&
+      "Updates of DNS records are suspended. Check each node's label skein.public-address.",
+    result.SuspendedHeartbeats === true && "Requests to heartbeat URLs are suspended.",
+  ].filter((sentence) => sentence !== false);
+  const step = "Unless this is a drill, run this command after the data is back:\n\n    skein swarm resume";
+  return suspended.length > 0 && [...suspended, step].join("\n");
 }
 
 function formatNodeNames(nodes: readonly RestoredNode[]): string {

@@ -131,6 +131,8 @@ export interface Problem {
   readonly command: string;
   /** Set if the problem has lasted without a break from `since`. The delay before an alert then starts at that time. */
   readonly isContinuous?: true;
+  /** The node whose reports show the problem, if the problem is not about that node itself. */
+  readonly reporter?: string;
   /** The failed task whose log may explain the problem. Log lines are fetched separately, with the caller's permissions. */
   readonly task?: string | undefined;
   /** The most useful next step. If no action is set, the dashboard links to the affected object. */

@@ -3,6 +3,7 @@ import { type ConditionKind, conditionRules, getConditions } from "../../../mode
 import { formatCondition } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import { findNodesByHostname } from "../../../model/node/rejoin.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 import { startTimeout } from "../../../model/task/start-failure.ts";
 
@@ -97,10 +98,13 @@ export function findControllerProblems(node: Node): readonly Problem[] {
  * Reports a stale node entry whose hostname now belongs to another node. This report replaces the "node is down"
  * problem for the stale entry.
  */
-export function findPreviousEntryProblems(node: Node): readonly Problem[] {
+export function findPreviousEntryProblems(node: Node, nodes: readonly Node[]): readonly Problem[] {
   const { id, status, spec, meta } = node;
   if (status.state !== "down") return [];
   const name = getHostname(node);
+  const [current] = findNodesByHostname(nodes, name);
+  const lostLabels = Object.keys(spec.Labels).filter((key) => current?.spec.Labels[key] === undefined);
+  const labelNote = lostLabels.length === 0 ? "" : `; that node lacks this entry's labels ${lostLabels.join(", ")}`;
   const removal = `skein node rm ${id}`;
   return [
     {
@@ -108,7 +112,7 @@ export function findPreviousEntryProblems(node: Node): readonly Problem[] {
       level: "warning",
       about: { kind: "node", id, name },
       title: `An old entry for node ${name} is still listed`,
-      cause: "this entry is down, and another node has the same hostname",
+      cause: `this entry is down, and another node has the same hostname${labelNote}`,
       since: status.downSince ?? meta.updatedAt,
       command: spec.Role === "manager" ? `skein node demote ${id} && ${removal}` : removal,
     },

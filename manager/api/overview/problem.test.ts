@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { findProblems } from "./problem.ts";
 
@@ -101,6 +102,32 @@ test("warns when one more manager failure would cause loss of quorum", () => {
     "Node m3 is down",
     "One more manager failure will cause loss of quorum",
   ]);
+  expect(problems).toContainEqual(
+    expect.objectContaining({
+      cause: expect.stringContaining("bring m3 back"),
+      command: "skein node inspect --pretty m3",
+    }),
+  );
+});
+
+test.each([
+  ["m2", "skein node demote m2"],
+  ["m2 w1", "skein node promote w1"],
+  ["w1", undefined],
+  ["m2 m3", undefined],
+])("advises a cluster of m1 and %s about its number of managers: %s", (nodes, command) => {
+  const runner = new ScenarioRunner();
+  for (const line of ["wait 1000", `nodes ${nodes}`]) runner.run(line);
+  expect(findProblems(runner.world.state, 0).map((problem) => problem.command)).toEqual(command ? [command] : []);
+});
+
+test.each([
+  ["kill m1", "skein node ls"],
+  ["label m1 skein.ingress=false", "skein node update --label-add skein.ingress=true m1"],
+])("advises the ingress label only for a node that is ready (%s)", (line, command) => {
+  const runner = new ScenarioRunner();
+  for (const each of ["create web skein.http.host=shop.example skein.http.port=80", line]) runner.run(each);
+  expect(findProblems(runner.world.state, 0).find(({ id }) => id === "ingress-nodes")).toMatchObject({ command });
 });
 
 test("names the nodes that run an older version", () => {

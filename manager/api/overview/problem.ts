@@ -2,8 +2,9 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { chooseNodeArgument } from "../../../model/node/argument.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { isDownOrLocked, type Node, versionLabel } from "../../../model/node/node.ts";
+import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getServingService, isHeld } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
@@ -19,6 +20,7 @@ import {
   findDiskProblems,
   findPreviousEntryProblems,
 } from "./node-problem.ts";
+import { findQuorumProblems } from "./quorum-problem.ts";
 import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
@@ -46,9 +48,11 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   const staleNodes = findSupersededNodes(nodes);
   return [
     ...nodes.flatMap((node) =>
-      staleNodes.has(node) ? findPreviousEntryProblems(node) : [...findConditionProblems(node), ...checkNode(node)],
+      staleNodes.has(node)
+        ? findPreviousEntryProblems(node, nodes)
+        : [...findConditionProblems(node), ...checkNode(node)],
     ),
-    ...checkQuorum(nodes, now),
+    ...findQuorumProblems(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
     ...features.flatMap(({ findClusterProblems }) => findClusterProblems?.(view, now) ?? []),
@@ -84,33 +88,10 @@ function checkNode(node: Node): readonly Problem[] {
       id: `node-down/${node.id}`,
       level: "error",
       about,
-      title: `Node ${name} is ${status.state === "disconnected" ? "locked" : "down"}`,
+      title: `Node ${name} is ${status.message.startsWith("this manager is locked") ? "locked" : status.state}`,
       cause,
       since,
-      // Use the node ID if the hostname contains special characters. Hostnames are untrusted, and users paste this
-      // command into a shell.
-      command: `skein node ps ${/^\w[\w.-]*$/.test(name) ? name : node.id}`,
-    },
-  ];
-}
-
-function checkQuorum(nodes: readonly Node[], now: Instant): readonly Problem[] {
-  const managers = nodes.filter(({ manager }) => manager !== undefined);
-  const availableManagers = managers.filter(
-    (node) => !isDownOrLocked(node) && node.fullLogDirectory === undefined && node.isLogStalled !== true,
-  );
-  const quorum = Math.floor(managers.length / 2) + 1;
-  if (managers.length < 3 || availableManagers.length > quorum) return [];
-  const since = Math.max(...managers.map(({ status }) => status.downSince ?? 0)) || now;
-  return [
-    {
-      id: "quorum",
-      level: "error",
-      about: { kind: "swarm", id: "", name: "managers" },
-      title: "One more manager failure will cause loss of quorum",
-      cause: `${availableManagers.length} of ${managers.length} managers are available, and quorum requires ${quorum}`,
-      since,
-      command: "skein node promote NODE",
+      command: `skein node ps ${chooseNodeArgument(node.id, name, [])}`,
     },
   ];
 }
@@ -155,7 +136,12 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
   const reportedSlots = features.flatMap((feature) => feature.listReportedSlots?.(view, service) ?? []);
   if (isHeld(service)) return findTaskProblems(view, getServingService(service), now, reportedSlots);
   const pausedUpdate = findPausedUpdateProblem(service);
-  if (pausedUpdate !== undefined) return [pausedUpdate];
+  if (pausedUpdate !== undefined) {
+    // The paused update explains missing tasks, but it must not hide an outage.
+    const isJob = getMode(spec.Mode).kind.endsWith("job");
+    const taskProblems = isJob ? [] : findTaskProblems(view, service, now, reportedSlots);
+    return [pausedUpdate, ...taskProblems.filter(({ level }) => level === "error")];
+  }
   const lastRun = runs && findLastRun(runs);
   if (lastRun?.outcome === "failed") {
     const since = lastRun.endedAt ?? lastRun.due;

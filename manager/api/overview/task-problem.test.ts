@@ -74,3 +74,39 @@ test("lists a down node before the service problems that it causes", () => {
   after("nodes w1", "create db constraint=node.hostname==w1", "work", "kill w1", "wait 1000");
   expect(after("create web constraint=node.hostname==w1")[0]).toBe("Node w1 is down");
 });
+
+test.each([
+  ["publishes a port", "restart=on-failure port=80:80", 0],
+  ["is global and publishes a port", "global restart=none port=80:80", 0],
+  ["has run for ten minutes", "restart=on-failure", 600_000],
+])("reports an exit with code 0 if the service %s", (_, options, runMs) => {
+  after(`create web ${options}`, "work", `wait ${runMs}`);
+  expect(problemsAfter(`report web.${options.includes("global") ? "m1" : "1"}a=complete`)).toMatchObject([
+    { level: "error", title: "web is not running", cause: expect.stringContaining("exited with code 0") },
+  ]);
+  expect(after("restart web", "work", "wait 10000", "work")).toEqual([]);
+});
+
+test("reports an exit with code 0 that uses up the attempts of the restart condition any", () => {
+  after("create web restart=any:0:1", "work", "report web.1a=complete", "work");
+  expect(after("report web.1b=complete")).toEqual(["web is not running"]);
+});
+
+test("dates an outage from the failure of the last task that ran for a minute", () => {
+  after("create web", "work", "report web.1a=failed:1", "wait 5000", "work", "wait 300000");
+  expect(problemsAfter("report web.1b=failed:1")).toMatchObject([{ since: script.world.now }]);
+});
+
+test("reports an outage while an update is paused", () => {
+  after("create web replicas=2", "work", "update web image=web:2", "work");
+  expect(after("report web.1b=failed:1")).toEqual(["The update of web is paused"]);
+  expect(after("report web.2a=failed:1")).toContain("web is not running");
+});
+
+test("offers to move a service's data only if another node is available", () => {
+  after("create db volume=data:/data", "work", "availability m1 pause", "report db.1a=failed:1");
+  const [{ cause }] = problemsAfter();
+  expect(cause).toContain("skein node update --availability active m1");
+  expect(cause).not.toContain("skein service");
+  expect(problemsAfter("nodes w1")[0].cause).toContain("skein service move");
+});

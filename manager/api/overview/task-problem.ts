@@ -1,17 +1,28 @@
 import type { Instant } from "../../../base/clock.ts";
+import { asId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { getNodeArgument } from "../../../model/node/argument.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { describeIsolatedService } from "../../../model/node/isolation.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isUnconfirmed } from "../../../model/task/backends.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
-import { hasFailed, isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
+import {
+  exitedOnItsOwn,
+  hasFailed,
+  isAvailable,
+  isDesiredAlive,
+  isTerminal,
+  type Task,
+} from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
@@ -21,11 +32,13 @@ import { findLastFailedTask, suggestAction } from "./task-action.ts";
  */
 const startTimeoutMs = 60_000;
 
+const idPrefix = "tasks/";
+
 type Finding = Omit<Problem, "id" | "about">;
 
 /**
  * Reports the task problems of a service that should be running. The problem ID does not depend on the cause, so
- * webhooks get only one alert per service even if the cause changes. The outage of `reportedSlots` has its own problem.
+ * webhooks get another alert only if the level changes. The outage of `reportedSlots` has its own problem.
  */
 export function findTaskProblems(
   view: View,
@@ -36,15 +49,31 @@ export function findTaskProblems(
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)].filter(isReplica);
   const unreported = tasks.filter(({ slot }) => !reportedSlots.includes(slot));
+  const findings = [
+    checkRoutePorts(service, tasks),
+    checkIsolation(view, service),
+    checkMissingTasks(view, service, { tasks, unreported }, now),
+  ].filter((candidate) => candidate !== undefined);
   const finding =
-    checkRoutePorts(service, tasks) ??
-    checkIsolation(view, service) ??
-    checkMissingTasks(view, service, { tasks, unreported }, now) ??
+    findings.find(({ level }) => level === "error") ??
+    findings[0] ??
     checkPendingSuccessors(view, spec.Name, unreported, now) ??
     checkCrashLoop(view, spec.Name, tasks, now);
   return finding === undefined
     ? []
-    : [{ id: `tasks/${id}`, about: { kind: "service", id, name: spec.Name }, ...finding }];
+    : [{ id: `${idPrefix}${id}`, about: { kind: "service", id, name: spec.Name }, ...finding }];
+}
+
+/**
+ * Whether the ID belongs to a task problem of a service that still lacks tasks. Such a service has no task problem while
+ * its next task is starting, or while another problem explains the outage.
+ */
+export function isAwaitingTasks(view: View, problemId: string): boolean {
+  const service = problemId.startsWith(idPrefix) ? view.service(asId(problemId.slice(idPrefix.length))) : undefined;
+  if (service === undefined || service.removedAt !== undefined || isStopped(service.spec)) return false;
+  const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
+  const { running, desired } = countRunning(view, service, tasks);
+  return running < desired && tasks.some((task) => isDesiredAlive(task) && (!isAvailable(task) || isUnconfirmed(task)));
 }
 
 /**
@@ -126,20 +155,48 @@ function findCause(
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
   const failingTask = waitingTasks.find((task) => getError(task) !== "");
-  if (failingTask !== undefined) return { task: failingTask, cause: getError(failingTask) };
+  if (failingTask !== undefined)
+    return { task: failingTask, cause: describeDataWait(view, failingTask) ?? getError(failingTask) };
   const slowTask = waitingTasks.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
   if (slowTask !== undefined)
     return { task: slowTask, cause: `a task has been ${slowTask.status.state} for more than a minute` };
   const [exhausted] = findExhaustedTasks(view, service, tasks);
   if (exhausted !== undefined) {
+    const { Name } = service.spec;
+    const hint =
+      exhausted.status.state === "complete"
+        ? `: run "skein service restart ${Name}", or "skein service stop ${Name}" if the exit was intended`
+        : "";
     return {
       task: exhausted,
-      cause: `${exhausted.status.error ?? "a task exited"}; the restart policy does not allow another restart`,
+      cause: `${describeExit(exhausted)}; the restart policy does not allow another restart${hint}`,
     };
   }
   const filledSlots = new Set(onLiveNodes.map(getSlotKey));
   const unreplacedTask = desiredTasks.find((task) => !filledSlots.has(getSlotKey(task)));
   return unreplacedTask && { task: unreplacedTask, cause: "the service is waiting for a node that is down" };
+}
+
+/**
+ * Describes a task that waits for the node with its data while no other node is available. The task's own error offers
+ * a move, a failover or a recovery, which all need another node.
+ */
+function describeDataWait(view: View, { homeId, status }: Task): string | undefined {
+  const node = homeId && status.state === "pending" ? view.node(homeId) : undefined;
+  if (node === undefined) return undefined;
+  const nodes = [...view.nodes()];
+  const isUsable = (other: Node): boolean => other.status.state === "ready" && other.spec.Availability === "active";
+  if (nodes.some((other) => other.id !== node.id && isUsable(other))) return undefined;
+  const name = getNodeArgument(node, nodes);
+  const prefix = `its volume data is on ${name}, and no other node is available`;
+  if (node.status.state !== "ready") return `${prefix}: bring ${name} back online`;
+  return isUsable(node)
+    ? `${prefix}: make ${name} eligible for the task`
+    : `${prefix}: run "skein node update --availability active ${name}"`;
+}
+
+function describeExit({ status }: Task): string {
+  return status.error ?? (status.state === "complete" ? "the task exited with code 0" : "the task exited");
 }
 
 /**
@@ -174,31 +231,48 @@ export function describeRestartLimits(view: View, service: Service): readonly st
     const node = task.nodeId && view.node(task.nodeId);
     const subject = task.slot > 0 ? `slot ${task.slot}` : `the task on ${node ? getHostname(node) : task.nodeId}`;
     const limit =
-      Condition === "none"
-        ? "its restart condition is none"
+      Condition === "none" || (Condition === "on-failure" && task.status.state === "complete")
+        ? `its restart condition is ${Condition}`
         : `it has reached its restart limit (max_attempts: ${MaxAttempts})`;
-    return `${subject} is not restarted, because ${limit}: ${task.status.error ?? "the task exited"}`;
+    return `${subject} is not restarted, because ${limit}: ${describeExit(task)}`;
   });
 }
 
 /**
  * Returns the last task of each replica slot that stays empty because the restart policy allows no more restarts. Tasks
- * that exited with code 0 are excluded.
+ * that were meant to exit are excluded.
  */
 function findExhaustedTasks(view: View, service: Service, tasks: readonly Task[]): readonly Task[] {
   const { spec } = getServingService(service);
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
-  if (Condition !== "none" && MaxAttempts === 0) return [];
+  if (Condition === "any" && MaxAttempts === 0) return [];
   const isExpected = (task: Task): boolean => {
-    if (task.slot > 0) return task.status.state !== "complete";
+    if (task.status.state === "complete" && isMeantToExit(service, task)) return false;
+    if (task.slot > 0) return true;
     const node = task.nodeId && view.node(task.nodeId);
     const isSchedulable = node?.spec.Availability === "active" && node.status.state !== "down";
-    return isSchedulable && hasFailed(task) && isSame(task.spec.Placement, spec.TaskTemplate.Placement);
+    return isSchedulable && exitedOnItsOwn(task) && isSame(task.spec.Placement, spec.TaskTemplate.Placement);
   };
   return [...Map.groupBy(tasks, getSlotKey).values()]
     .filter((slotTasks) => !slotTasks.some(isDesiredAlive))
     .map((slotTasks) => slotTasks.reduce((last, task) => (task.meta.createdAt >= last.meta.createdAt ? task : last)))
     .filter((task) => task.desiredState !== "remove" && isExpected(task));
+}
+
+/**
+ * Whether an exit with code 0 was probably the task's purpose. Stack files run migrations as services with the restart
+ * condition `none` or `on-failure`. But servers use these conditions too, and exit with 0 on SIGTERM.
+ */
+function isMeantToExit(service: Service, { spec, status }: Task): boolean {
+  if (getMode(service.spec.Mode).kind.endsWith("job")) return true;
+  const [healthCheck = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
+  const isServer =
+    service.endpoint.ports.length > 0 || getServiceSettings(service.spec).routes.length > 0 || healthCheck !== "NONE";
+  return (spec.RestartPolicy?.Condition ?? "any") !== "any" && !isServer && getRunMs(status) < times.stableAfterMs;
+}
+
+function getRunMs({ runningAt, timestamp }: Task["status"]): number {
+  return timestamp - (runningAt ?? timestamp);
 }
 
 /** Reports an update or rebalance that is stuck: all current tasks are running, but the next task is unschedulable. */
@@ -243,12 +317,15 @@ function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: I
   );
 }
 
-/** Returns the time of the first failure in the slot's current series of consecutive failures. */
+/** Returns the time of the first failure since the slot last had a task that ran for a minute. */
 function getFailureStartTime(task: Task, tasks: readonly Task[]): Instant {
-  const previousTasks = getPreviousTasks(task, tasks);
-  const firstNonFailedIndex = previousTasks.findIndex((previousTask) => !hasFailed(previousTask));
-  const failed = firstNonFailedIndex < 0 ? previousTasks : previousTasks.slice(0, firstNonFailedIndex);
-  return failed.at(-1)?.status.timestamp ?? task.meta.createdAt;
+  let start = task.meta.createdAt;
+  for (const previous of getPreviousTasks(task, tasks)) {
+    if (!hasFailed(previous)) break;
+    start = previous.status.timestamp;
+    if (getRunMs(previous.status) >= startTimeoutMs) break;
+  }
+  return start;
 }
 
 /** Returns the slot's earlier tasks, newest first. */

@@ -14,14 +14,15 @@ import { parseLenientBoolean, parseObjectVersion } from "../../api/http/query.ts
 import { findNode } from "../../api/rows.ts";
 import type { Draft } from "../../store/draft.ts";
 import { describeNodeChanges } from "../audit/describe.ts";
-import { joinNode, removeNode, setManager, setRole, updateNode } from "../cluster/node.ts";
+import { removeNode, setManager, setRole, updateNode } from "../cluster/node.ts";
+import { joinOrRejoinNode } from "../cluster/rejoin.ts";
 import { resumeFromOlderState } from "../cluster/restore.ts";
 import type { Context } from "../context.ts";
 import { rejectRemovalWithData } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
 export const nodeCommands = {
-  joinNode: { access: "admin", audit: { table: "node", action: "swarm join" }, apply: joinNode },
+  joinNode: { access: "admin", audit: { table: "node", action: "swarm join" }, apply: joinOrRejoinNode },
   updateNode: {
     routes: [
       {

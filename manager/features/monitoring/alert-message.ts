@@ -7,6 +7,7 @@ export type AlertMessage =
   | { readonly kind: "notice"; readonly notice: Notice }
   /** `output` has the last lines of the failed task, if the webhook may receive them. */
   | { readonly kind: "begins"; readonly problem: Problem; readonly output?: readonly string[] }
+  /** `now` is the time at which the problem ended. */
   | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now: number };
 
 export interface WebhookRequest {

@@ -36,7 +36,7 @@ test("spreads stateless replicas without an alert, and explains the risk until t
 });
 
 test.each([
-  ["volume=data{{.Task.Slot}}:/data", "move --slot SLOT --to NODE"],
+  ["volume=data{{.Task.Slot}}:/data", "move --slot 2 --to w1"],
   ["volume=data:/data skein.volume-affinity=off", "rebalance"],
   ["env=ID={{.Task.Slot}}", "rebalance"],
   ["restart=none", "rebalance"],

@@ -5,6 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { rebalanceLabel } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
+import { getNodeArgument } from "../../../model/node/argument.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getUpdateOperation } from "../../../model/operation/operation.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
@@ -37,9 +38,14 @@ export function findColocation(
     .filter((other) => other.id !== nodeId && other.status.state === "ready" && other.spec.Availability === "active")
     .filter((other) => satisfiesConstraints(constraints, other) && matchesPlatform(spec.TaskTemplate, other));
   const node = view.node(nodeId);
-  if (node === undefined || otherNodes.length === 0) return undefined;
+  const [target] = otherNodes;
+  if (node === undefined || target === undefined) return undefined;
   const since = getMaximum(tasks.map(({ status }) => status.timestamp));
-  const command = suggestCommand(service);
+  const command = suggestCommand(
+    service,
+    getMaximum(tasks.map(({ slot }) => slot)),
+    getNodeArgument(target, view.nodes()),
+  );
   const problem: Problem = {
     id: `colocated/${id}`,
     level: "warning",
@@ -54,8 +60,8 @@ export function findColocation(
   return { problem, reportAt: isAutomatic ? possibleSince + spreadGraceMs : since };
 }
 
-function suggestCommand(service: Service): string {
+function suggestCommand(service: Service, slot: number, target: string): string {
   const { spec } = getServingService(service);
-  if (keepsVolumes(spec)) return `skein service move --slot SLOT --to NODE ${spec.Name}`;
+  if (keepsVolumes(spec)) return `skein service move --slot ${slot} --to ${target} ${spec.Name}`;
   return `skein service ${getRebalanceBlockedReason(service) === undefined ? "rebalance" : "restart"} ${spec.Name}`;
 }

@@ -36,6 +36,7 @@ export function findLostWriteProblems(view: View, service: Service, now: Instant
       title: `The data of ${spec.Name} from before its failover is available again`,
       cause,
       since: failover.endedAt,
+      reporter: failover.from,
       command: `skein service explain ${spec.Name}`,
     },
   ];

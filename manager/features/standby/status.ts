@@ -1,5 +1,4 @@
 import type { Instant } from "../../../base/clock.ts";
-import { formatAge } from "../../../base/duration.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
@@ -122,12 +121,8 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const slotFlag = formatSlotFlag(service, source.slot);
     const replica = slotFlag === "" ? spec.Name : `${spec.Name}.${source.slot}`;
     if (copy !== undefined && isSourceLost(view, source)) {
-      // The time of the failure is unknown if the node was removed or the volume was deleted.
+      // This is when a leader marked the node as down. After a blackout, that is long after the last write.
       const lostAt = view.node(source.from)?.status.downSince;
-      const loss =
-        lostAt === undefined
-          ? "a failover loses all later writes"
-          : `a failover loses the writes of the ${formatAge(lostAt - copy.capturedAt + 1_000)} before the failure`;
       // The task keeps its traffic if only the node's skeind, engine or link to the leader has failed.
       const caution =
         view.node(source.from)?.status.state === "down"
@@ -140,9 +135,9 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
           level: "error",
           about,
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
-          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so ${loss}${caution}${formatRestoreNote(copy)}${omitted ? `; ${omitted}` : ""}${isBlocked ? `; ${error}` : ""}`,
+          cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so a failover loses all later writes${caution}${formatRestoreNote(copy)}${omitted ? `; ${omitted}` : ""}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt ?? copy.capturedAt,
-          command: `skein service failover ${spec.Name}${slotFlag}`,
+          command: isBlocked ? `skein service explain ${spec.Name}` : `skein service failover ${spec.Name}${slotFlag}`,
         },
       ];
     }

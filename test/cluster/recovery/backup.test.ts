@@ -170,7 +170,9 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   await backUp(first);
   await first.stop();
   const drill = await cluster.start("r1");
-  expect((await restore(drill)).stdout).toContain("Scheduled jobs are suspended (mail)");
+  const { stdout } = await restore(drill);
+  expect(stdout).toContain("Scheduled jobs are suspended (mail)");
+  expect(stdout).toMatch(/skein service failover.*skein service recover.*skein swarm resume/s);
   const runsAt = (testNode: TestNode) => testNode.node.appliedRows()?.serviceByName("mail")?.runs;
   const due = runsAt(drill)?.due ?? Number.NaN;
   await drill.stop();

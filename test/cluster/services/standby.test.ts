@@ -246,7 +246,7 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     const view = assertPresent(world.node("m1").node.appliedRows(), "the cluster state");
     expect(findProblems(view, Date.now())).toContainEqual(
       expect.objectContaining({
-        cause: expect.stringMatching(/loses the writes of the \d+s before the failure; if w2 is still powered on/),
+        cause: expect.stringMatching(/loses all later writes; if w2 is still powered on/),
         command: "skein service failover db",
       }),
     );

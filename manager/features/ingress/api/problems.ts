@@ -4,7 +4,8 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { ingressLabel } from "../../../../model/http/ingress-node.ts";
 import { getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
-import { getHostname } from "../../../../model/node/description.ts";
+import { getNodeArgument } from "../../../../model/node/argument.ts";
+import { formatHostnames, getHostname } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
@@ -27,7 +28,7 @@ export function findProxyProblems(view: View): readonly Problem[] {
   const reports = new ProxyReports(view);
   const since = services.reduce((first, { meta }) => Math.min(first, meta.updatedAt), Number.POSITIVE_INFINITY);
   return [
-    ...checkProxies(reports, since),
+    ...checkProxies(view, reports, since),
     ...services.flatMap((service) =>
       getServiceSettings(service.spec).routes.flatMap((route) => checkRejections(reports, service, route)),
     ),
@@ -35,17 +36,24 @@ export function findProxyProblems(view: View): readonly Problem[] {
 }
 
 /** Returns the problems that affect every route. */
-export function checkProxies({ nodes, failedNodes }: ProxyReports, since: Instant): readonly Problem[] {
+export function checkProxies(view: View, reports: ProxyReports, since: Instant): readonly Problem[] {
+  const { nodes, failedNodes, staleNodes } = reports;
   if (nodes.length > 0) return failedNodes.map(describeFailedProxy);
+  const allNodes = [...view.nodes()];
+  const spare = allNodes.find(({ status }) => status.state === "ready");
+  const label = spare && `skein node update --label-add ${ingressLabel}=true ${getNodeArgument(spare, allNodes)}`;
   return [
     {
       id: "ingress-nodes",
       level: "error",
       about: { kind: "swarm", id: "", name: "ingress" },
       title: "No node serves the HTTP routes",
-      cause: `every node is down, is excluded by the label ${ingressLabel}, or runs a version of Skein that does not support routes`,
-      since,
-      command: `skein node update --label-add ${ingressLabel}=true NODE`,
+      cause:
+        staleNodes.length === 0
+          ? `the label ${ingressLabel} excludes every node`
+          : `every ingress node is down: bring ${formatHostnames(staleNodes)} back${label ? ", or select another node" : ""}`,
+      since: Math.max(since, ...staleNodes.map(({ status }) => status.downSince ?? 0)),
+      command: label ?? "skein node ls",
     },
   ];
 }
@@ -76,20 +84,18 @@ export function checkRejections(reports: ProxyReports, service: Service, route: 
       level: "error",
       title: `The proxy on ${names.length > maxListedNodes ? `${names.length} nodes` : names.join(", ")} rejected ${subject}`,
       cause: first.reason,
+      reporter: first.node.id,
       since: service.meta.updatedAt,
     },
   ];
 }
 
-/**
- * Reports a problem with a certificate. The problem ID includes the severity. Webhooks therefore get a second alert
- * when the certificate expires, because the warning then becomes an error.
- */
+/** Reports a problem with a certificate. The warning becomes an error when the certificate expires. */
 export function checkCertificate(service: Service, state: CertificateState, now: Instant): readonly Problem[] {
   const found = describeCertificateProblem(state, now);
   if (found === undefined) return [];
   const level = state.validity !== undefined && now < state.validity.notAfter ? "warning" : "error";
-  const id = `certificate-${level}/${service.id}/${state.source}/${state.name}`;
+  const id = `certificate/${service.id}/${state.source}/${state.name}`;
   return [{ ...describeService(service), id, level, since: service.meta.updatedAt, ...found }];
 }
 

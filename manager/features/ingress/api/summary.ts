@@ -34,7 +34,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   const routedServices = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
   if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
-  const proxyProblems = checkProxies(reports, now).slice(0, maxProxyProblems);
+  const proxyProblems = checkProxies(view, reports, now).slice(0, maxProxyProblems);
   const staleProblems =
     reports.staleNodes.length === 0
       ? []

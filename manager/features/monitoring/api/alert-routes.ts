@@ -8,6 +8,7 @@ import { buildResponse } from "../../../api/convert/meta.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { buildWebhookRequest } from "../alert-message.ts";
+import { findHeartbeatObstacle } from "../heartbeat-obstacle.ts";
 import { post } from "../io/webhook.ts";
 
 type AlertTestResult = Pick<answer.Alert, "Arrives" | "Error">;
@@ -21,9 +22,10 @@ export function alertRoutes(): readonly ClusterRoute[] {
 }
 
 async function listAlerts(rows: ReadBackend): Promise<ApiResponse> {
-  const isSuspended = rows.view().cluster()?.schedulesSuspendedAt !== undefined;
+  const leaderId = [...rows.managerStates()].find(([, { leader }]) => leader)?.[0];
+  const obstacle = findHeartbeatObstacle(rows.view(), leaderId);
   const alerts = [...rows.view().alerts()].map(({ id, url, format, includesLogs, told, isGreeted, failure }) => {
-    const error = isSuspended && format === "heartbeat" ? 'suspended until "skein swarm resume" is run' : failure;
+    const error = (format === "heartbeat" ? obstacle : undefined) ?? failure;
     return buildResponse<answer.Alert>({
       ID: id,
       URL: url,

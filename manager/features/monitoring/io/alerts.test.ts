@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { findNotices, findProblems } from "../../../api/overview/problem.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
@@ -11,12 +11,13 @@ import { readTaskOutput } from "./task-output.ts";
 let manager: FakeManager;
 let sent: WebhookRequest[];
 let now: number;
+let clockError: number;
 let rejection: Error | undefined;
 const signal = new AbortController().signal;
 
 const port = {
   view: () => manager.view(),
-  clock: { now: () => now },
+  clock: { now: () => now + clockError, monotonic: () => now },
   post: async (request: WebhookRequest) => {
     if (rejection !== undefined) throw rejection;
     sent.push(request);
@@ -44,7 +45,7 @@ function texts() {
 
 beforeEach(() => {
   manager = new FakeManager();
-  [sent, now, rejection] = [[], sample.at, undefined];
+  [sent, now, clockError, rejection] = [[], sample.at, 0, undefined];
   const meta = { version: 1, createdAt: 0, updatedAt: 0 };
   const url = "https://example.com/hook";
   manager.put("alert", { id: asId("a"), meta, url, format: "json", told: [], isGreeted: false });
@@ -155,4 +156,82 @@ test("counts the delay of a node condition from its first evidence, and alerts f
   manager.put("node", { ...lost(), conditions });
   await watch(alerts, 10);
   expect(texts()).toEqual(["Node w1 is flapping"]);
+});
+
+describe("an open alert", () => {
+  const about = { kind: "service", id: "s", name: "web" };
+  const warning = { id: "p", level: "warning", about, title: "degraded", cause: "", command: "", since: 0 };
+  const outage = { ...warning, level: "error", title: "down" };
+  let problems: object[];
+  let notifier: AlertNotifier;
+  const show = async (next: object[], seconds: number) => {
+    problems = next;
+    await watch(notifier, seconds);
+    return texts();
+  };
+
+  beforeEach(async () => {
+    notifier = new AlertNotifier({ ...port, findProblems: (...args) => [...findProblems(...args), ...problems] });
+    await show([], 10);
+    expect(await show([warning], 40)).toEqual(["degraded"]);
+  });
+
+  test("is sent again whenever its level has changed for 30 seconds", async () => {
+    expect([...(await show([outage], 30)), ...(await show([warning], 60))]).toEqual([]);
+    expect(await show([outage], 120)).toEqual(["down"]);
+    expect(await show([warning], 120)).toEqual(["degraded"]);
+    expect(await show([outage], 120)).toEqual(["down"]);
+    expect(await show([], 40)).toEqual(["Resolved after 8 min: down"]);
+  });
+
+  test("is sent again as an outage if an older version stored it without a level", async () => {
+    manager.put("alert", { ...manager.tables.alert.get("a"), told: [{ id: "p", title: "degraded", since: 0 }] });
+    expect(await show([warning], 60)).toEqual([]);
+    expect(await show([outage], 40)).toEqual(["down"]);
+  });
+
+  test("is resolved only after 30 seconds, even if the problem ends right after the alert", async () => {
+    expect(await show([], 30)).toEqual([]);
+    expect(await show([], 10)).toEqual(["Resolved after 1 min: degraded"]);
+  });
+
+  test.each([-1, 1])("keeps its delays when the wall clock jumps by %i years", async (years) => {
+    await show([outage], 10);
+    clockError = years * 365 * 86_400_000;
+    expect(await show([outage], 20)).toEqual([]);
+    expect(await show([outage], 10)).toEqual(["down"]);
+  });
+
+  test.each([{ about: { kind: "node", id: "n1", name: "w1" } }, { reporter: "n1" }])(
+    "is not resolved because the node that reports it goes down (%j)",
+    async (source) => {
+      expect(await show([warning, { ...warning, ...source, id: "q", title: "full" }], 40)).toEqual(["full"]);
+      manager.put("node", lost());
+      expect(await show([warning], 120)).toEqual(["Node w1 is down"]);
+      manager.put("node", sample.node("n1", "w1"));
+      expect(await show([warning], 40)).toContainEqual(expect.stringMatching(/^Resolved .*: full$/));
+    },
+  );
+});
+
+test("resolves the outage of a service only when its next task is running", async () => {
+  const web = sample.service("web", sample.spec("web", { Mode: { Replicated: { Replicas: 1 } } }));
+  const putTask = (state, error?) => {
+    const status = { state, timestamp: now, message: "", error };
+    manager.put(
+      "task",
+      sample.task("t", web, { slot: 1, status, meta: { version: 1, createdAt: now, updatedAt: now } }),
+    );
+  };
+  const notifier = new AlertNotifier(port);
+  manager.put("service", web);
+  putTask("pending", "no suitable node");
+  await watch(notifier, 40);
+  expect(texts().slice(1)).toEqual(["web is not running"]);
+  putTask("starting");
+  await watch(notifier, 50);
+  expect(texts()).toEqual([]);
+  putTask("running");
+  await watch(notifier, 40);
+  expect(texts()).toEqual(["Resolved after 2 min: web is not running"]);
 });

@@ -1,18 +1,20 @@
 import { nextBackoffDelay } from "../../../../base/backoff.ts";
-import type { Clock } from "../../../../base/clock.ts";
+import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { AlertId } from "../../../../base/id.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import { type Alert, listAlertReceivers, type NotifiedProblem } from "../../../../model/cluster/alert.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { isAwaitingTasks } from "../../../api/overview/task-problem.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import type { FeaturePort, Notice } from "../../feature.ts";
 import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../alert-message.ts";
+import { ProblemHistory } from "../problem-history.ts";
 
 export interface AlertsPort extends Pick<FeaturePort, "findProblems" | "findNotices"> {
   readonly view: () => View;
-  readonly clock: Pick<Clock, "now">;
+  readonly clock: Clock;
   /** Rejects if the webhook did not accept the message. */
   readonly post: (request: WebhookRequest, signal: AbortSignal) => Promise<void>;
   readonly readTaskOutput: (taskId: string, signal: AbortSignal) => Promise<readonly string[]>;
@@ -20,8 +22,6 @@ export interface AlertsPort extends Pick<FeaturePort, "findProblems" | "findNoti
 }
 
 const periodMs = 10_000;
-/** A problem must last this long to trigger an alert, because deploys and restarts cause brief problems. */
-const alertDelayMs = 30_000;
 const maxRetryDelayMs = 600_000;
 
 export function createAlertController(port: AlertsPort): Controller {
@@ -33,7 +33,7 @@ export function createAlertController(port: AlertsPort): Controller {
 }
 
 /**
- * Notifies webhooks once when a problem starts and once when it is resolved. The alerts that were already sent are
+ * Notifies webhooks when a problem starts, changes its level, and is resolved. The alerts that were already sent are
  * stored with each webhook in the cluster state.
  */
 export class AlertNotifier implements Job {
@@ -41,11 +41,7 @@ export class AlertNotifier implements Job {
   readonly repeatMs = periodMs;
   readonly failure = "failed to check for alerts";
   readonly #port: AlertsPort;
-  /**
-   * The time at which each problem last changed. This is the time when the problem appeared, or the time when an
-   * already reported problem disappeared.
-   */
-  #changedAt = new Map<string, number>();
+  readonly #history = new ProblemHistory();
   readonly #backoffs = new Map<AlertId, { readonly until: number; readonly ms: number }>();
 
   constructor(port: AlertsPort) {
@@ -56,22 +52,14 @@ export class AlertNotifier implements Job {
   async run(signal: AbortSignal): Promise<void> {
     const { view, clock, findProblems, findNotices } = this.#port;
     const alerts = listAlertReceivers(view());
-    const now = clock.now();
-    const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
-    const notifiedIds = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
-    const changingIds = [...problems.keys()]
-      .filter((id) => !notifiedIds.has(id))
-      .concat([...notifiedIds].filter((id) => !problems.has(id)));
-    this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
-    const hasAlertDelayElapsed = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= alertDelayMs;
-    // Skip the alert delay for a problem that was already sent to some webhook, so that a newly added webhook receives
-    // the problem immediately.
-    const shouldAlert = ({ id, isContinuous, since }: Problem): boolean =>
-      notifiedIds.has(id) || hasAlertDelayElapsed(id) || (isContinuous === true && now - since >= alertDelayMs);
-    const lasting = [...problems.values()].filter(shouldAlert);
-    const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && hasAlertDelayElapsed(id);
+    const [now, monotonic] = [clock.now(), clock.monotonic()];
+    const problems = findProblems(view(), now);
+    const ids = new Set(problems.map(({ id }) => id));
+    const sentToAny = alerts.flatMap(({ told }) => told);
+    const endedIds = sentToAny.filter((sent) => hasEnded(view(), ids, sent)).map(({ id }) => id);
+    this.#history.record(problems, endedIds, { now, monotonic });
     const notices = findNotices(view(), now);
-    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, notices, now }, signal)));
+    await Promise.all(alerts.map((alert) => this.#notify(alert, { sentToAny, notices, monotonic }, signal)));
   }
 
   async #readOutput(alert: Alert, { task }: Problem, signal: AbortSignal): Promise<{ output?: readonly string[] }> {
@@ -80,9 +68,9 @@ export class AlertNotifier implements Job {
   }
 
   async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
-    const { now } = update;
+    const { monotonic } = update;
     const backoff = this.#backoffs.get(alert.id);
-    if (backoff !== undefined && backoff.until > now) return;
+    if (backoff !== undefined && backoff.until > monotonic) return;
     let { told: notifiedIds, notices, isGreeted } = alert;
     let failure: string | undefined;
     const send = async (message: AlertMessage): Promise<void> =>
@@ -96,12 +84,18 @@ export class AlertNotifier implements Job {
         await send({ kind: "notice", notice });
         notices = [...(notices ?? []).filter((sent) => update.notices.some(({ id }) => id === sent)), notice.id];
       }
-      for (const problem of update.lasting.filter(({ id }) => !alert.told.some((sent) => sent.id === id))) {
+      for (const problem of this.#history.listDue(alert.told, update.sentToAny)) {
         await send({ kind: "begins", problem, ...(await this.#readOutput(alert, problem, signal)) });
-        notifiedIds = [...notifiedIds, { id: problem.id, title: problem.title, since: problem.since }];
+        const { id, level, title, about, reporter } = problem;
+        const since = alert.told.find((sent) => sent.id === id)?.since ?? this.#history.getStart(problem);
+        const nodeId = about.kind === "node" ? about.id : reporter;
+        const notified = { id, level, title, since, ...(nodeId !== undefined && { nodeId }) };
+        notifiedIds = [...notifiedIds.filter((sent) => sent.id !== id), notified];
       }
-      for (const problem of alert.told.filter(update.isResolved)) {
-        await send({ kind: "ends", problem, now });
+      for (const problem of alert.told) {
+        const endedAt = this.#history.getEnd(problem);
+        if (endedAt === undefined) continue;
+        await send({ kind: "ends", problem, now: endedAt });
         notifiedIds = notifiedIds.filter(({ id }) => id !== problem.id);
       }
       this.#backoffs.delete(alert.id);
@@ -114,7 +108,7 @@ export class AlertNotifier implements Job {
         { first: periodMs, max: maxRetryDelayMs },
         notifiedIds === alert.told ? backoff?.ms : undefined,
       );
-      this.#backoffs.set(alert.id, { until: now + ms, ms });
+      this.#backoffs.set(alert.id, { until: monotonic + ms, ms });
     }
     const isDeliveryStateUnchanged =
       notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
@@ -132,9 +126,13 @@ export class AlertNotifier implements Job {
   }
 }
 
+/** Whether a problem is over. A problem also disappears when its node goes down, or while the next task is starting. */
+function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: NotifiedProblem): boolean {
+  return !currentIds.has(id) && !currentIds.has(`node-down/${nodeId}`) && !isAwaitingTasks(view, id);
+}
+
 interface AlertUpdate {
-  readonly lasting: readonly Problem[];
-  readonly isResolved: (problem: NotifiedProblem) => boolean;
+  readonly sentToAny: readonly NotifiedProblem[];
   readonly notices: readonly Notice[];
-  readonly now: number;
+  readonly monotonic: MonotonicTime;
 }

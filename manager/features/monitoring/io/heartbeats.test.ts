@@ -3,13 +3,15 @@ import { asId } from "../../../../base/id.ts";
 import { restoreOnNewManager } from "../../../control/test/restore.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { joinCommand, TestLeader } from "../../../plan/scenario/leader.ts";
+import { ScenarioRunner } from "../../../plan/scenario/runner.ts";
 import { createAlertController } from "./alerts.ts";
 import { createHeartbeatController } from "./heartbeats.ts";
 
 const alert = { url: "http://127.0.0.1/ping", format: "heartbeat" } as const;
 
 function setUp() {
-  const world = new TestLeader();
+  const runner = new ScenarioRunner();
+  const { world } = runner;
   const description = { ...joinCommand("m1", "manager").description, hasPublicDns: true };
   world.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "", description });
   world.mustRun({ kind: "addAlert", alert });
@@ -25,7 +27,7 @@ function setUp() {
         readTaskOutput: async () => [],
       }),
     ]);
-  return { world, post, elect };
+  return { runner, world, post, elect };
 }
 
 test("sends one request a minute and no messages, until leadership is lost", async () => {
@@ -55,6 +57,27 @@ test("sends nothing from a restored cluster until it is resumed", async () => {
   await clock.advance(150_000);
   expect(post).not.toHaveBeenCalled();
   world.mustRun({ kind: "resumeSchedules" });
+  await clock.advance(0);
+  expect(post).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["the leader's node is down", ["nodes w1", "kill m1"], ["revive m1"]],
+  ["the only node's runtime hangs", ["describe m1 hang=stuck", "wait 10000"], ["describe m1 hang="]],
+  [
+    "the leader is drained, and its only worker is down",
+    ["nodes w1", "availability m1 drain", "kill w1"],
+    ["revive w1"],
+  ],
+])("sends nothing while %s", async (_, fault, repair) => {
+  const { runner, post, elect } = setUp();
+  const { clock } = elect();
+  await clock.advance(0);
+  post.mockClear();
+  for (const line of fault) runner.run(line);
+  await clock.advance(150_000);
+  expect(post).not.toHaveBeenCalled();
+  for (const line of repair) runner.run(line);
   await clock.advance(0);
   expect(post).toHaveBeenCalledOnce();
 });

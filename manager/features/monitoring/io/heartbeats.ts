@@ -1,16 +1,18 @@
 import { getErrorMessage } from "../../../../base/error.ts";
+import type { NodeId } from "../../../../base/id.ts";
 import { type Alert, isHeartbeat } from "../../../../model/cluster/alert.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import { buildWebhookRequest } from "../alert-message.ts";
+import { findHeartbeatObstacle } from "../heartbeat-obstacle.ts";
 import type { AlertsPort } from "./alerts.ts";
 
-type HeartbeatPort = Pick<AlertsPort, "view" | "post" | "submit">;
+type HeartbeatPort = Pick<AlertsPort, "view" | "post" | "submit"> & { readonly self: NodeId };
 
 const periodMs = 60_000;
 /** A quick retry keeps one lost request from raising the monitor's alarm. */
 const retryMs = 15_000;
 
-/** Requests each heartbeat URL. A restored cluster sends nothing, because that would hide an outage of the original. */
+/** Requests each heartbeat URL while the cluster works. */
 export function createHeartbeatController(port: HeartbeatPort): Controller {
   const createJob = (alert: Alert): Job => ({
     key: alert.id,
@@ -22,11 +24,12 @@ export function createHeartbeatController(port: HeartbeatPort): Controller {
   });
   return {
     name: "heartbeats",
-    watches: ({ table }) => table === "alert" || table === "cluster",
-    plan: ({ view }) => ({
-      jobs:
-        view.cluster()?.schedulesSuspendedAt === undefined ? [...view.alerts()].filter(isHeartbeat).map(createJob) : [],
-    }),
+    watches: ({ table }) => table === "alert" || table === "cluster" || table === "node",
+    plan: ({ view }) => {
+      const alerts = [...view.alerts()].filter(isHeartbeat);
+      const isDue = alerts.length > 0 && findHeartbeatObstacle(view, port.self) === undefined;
+      return { jobs: isDue ? alerts.map(createJob) : [] };
+    },
   };
 }
 

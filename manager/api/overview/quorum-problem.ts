@@ -1,0 +1,55 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { chooseNodeArgument, getNodeArgument } from "../../../model/node/argument.ts";
+import { formatHostnames, getHostname } from "../../../model/node/description.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import { checkTwoManagers, type TwoManagersAdvice } from "../../../model/node/two-managers.ts";
+
+const about = { kind: "swarm", id: "", name: "managers" } as const;
+
+/** Reports a cluster with several managers that tolerates no further failure. */
+export function findQuorumProblems(nodes: readonly Node[], now: Instant): readonly Problem[] {
+  const managers = nodes.filter(({ manager }) => manager !== undefined);
+  if (managers.length < 3) return findTwoManagersProblems(nodes, managers);
+  const unavailable = managers.filter(
+    (node) => isDownOrLocked(node) || node.fullLogDirectory !== undefined || node.isLogStalled === true,
+  );
+  const [availableCount, quorum] = [managers.length - unavailable.length, Math.floor(managers.length / 2) + 1];
+  const [first] = unavailable;
+  if (first === undefined || availableCount > quorum) return [];
+  // A promotion alone never helps, because the unavailable manager still counts towards the size of the quorum.
+  const fix = `bring ${formatHostnames(unavailable)} back`;
+  return [
+    {
+      id: "quorum",
+      level: "error",
+      about,
+      title: "One more manager failure will cause loss of quorum",
+      cause: `${availableCount} of ${managers.length} managers are available, and quorum requires ${quorum}: ${fix}`,
+      since: Math.max(...managers.map(({ status }) => status.downSince ?? 0)) || now,
+      command: `skein node inspect --pretty ${getNodeArgument(first, nodes)}`,
+    },
+  ];
+}
+
+function findTwoManagersProblems(nodes: readonly Node[], managers: readonly Node[]): readonly Problem[] {
+  const advice = findTwoManagersAdvice(nodes);
+  if (advice === undefined) return [];
+  const { cause, fix, command } = advice;
+  const since = Math.max(0, ...managers.map(({ meta }) => meta.updatedAt));
+  const title = "The cluster has two managers";
+  return [{ id: "two-managers", level: "warning", about, title, cause: `${cause}: ${fix}`, since, command }];
+}
+
+export function findTwoManagersAdvice(nodes: readonly Node[]): TwoManagersAdvice | undefined {
+  if (nodes.filter(({ spec }) => spec.Role === "manager").length !== 2) return undefined;
+  const hostnames = nodes.map(getHostname);
+  return checkTwoManagers(
+    nodes.map((node) => ({
+      name: chooseNodeArgument(node.id, getHostname(node), hostnames),
+      isManager: node.spec.Role === "manager",
+      isReady: node.status.state === "ready",
+      createdAt: node.meta.createdAt,
+    })),
+  );
+}

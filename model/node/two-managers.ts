@@ -1,0 +1,27 @@
+/** The facts about a node that the advice needs. The CLI derives them from the Docker API. */
+export interface NodeRole {
+  /** The node's hostname or ID, which must be safe to paste into a shell. */
+  readonly name: string;
+  readonly isManager: boolean;
+  readonly isReady: boolean;
+  readonly createdAt: number;
+}
+
+export interface TwoManagersAdvice {
+  readonly cause: string;
+  readonly fix: string;
+  readonly command: string;
+}
+
+/** Returns undefined unless the cluster has exactly two managers. */
+export function checkTwoManagers(nodes: readonly NodeRole[]): TwoManagersAdvice | undefined {
+  const oldestFirst = nodes.toSorted((left, right) => left.createdAt - right.createdAt);
+  const managers = oldestFirst.filter(({ isManager }) => isManager);
+  const [, newer] = managers;
+  if (newer === undefined || managers.length > 2) return undefined;
+  const cause = "with two managers, the failure of either manager causes loss of quorum";
+  const worker = oldestFirst.find(({ isManager, isReady }) => !isManager && isReady);
+  if (worker !== undefined) return { cause, fix: "add a third manager", command: `skein node promote ${worker.name}` };
+  const { name } = managers.find(({ isReady }) => !isReady) ?? newer;
+  return { cause, fix: "add a third server as a manager, or keep one manager", command: `skein node demote ${name}` };
+}
