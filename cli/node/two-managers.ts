@@ -1,7 +1,6 @@
+import { checkTwoManagers, chooseNodeArgument } from "../../base/node-advice.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
-import { chooseNodeArgument } from "../../model/node/argument.ts";
-import { checkTwoManagers } from "../../model/node/two-managers.ts";
 import type { Context } from "../command.ts";
 
 /** Prints a warning on standard error if the cluster has exactly two managers. */

@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
+import { chooseNodeArgument } from "../../../base/node-advice.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
-import { chooseNodeArgument } from "../../../model/node/argument.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
+import { checkTwoManagers, chooseNodeArgument, type TwoManagersAdvice } from "../../../base/node-advice.ts";
 import type { Problem } from "../../../model/api/live.ts";
-import { chooseNodeArgument, getNodeArgument } from "../../../model/node/argument.ts";
+import { getNodeArgument } from "../../../model/node/argument.ts";
 import { formatHostnames, getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
-import { checkTwoManagers, type TwoManagersAdvice } from "../../../model/node/two-managers.ts";
 
 const about = { kind: "swarm", id: "", name: "managers" } as const;
 

@@ -1,6 +1,6 @@
 import { isHeartbeat } from "../../../model/cluster/alert.ts";
-import { findTwoManagersAdvice } from "../../api/overview/quorum-problem.ts";
 import type { ManagerFeature } from "../feature.ts";
+import { checkManagerCount } from "./api/doctor.ts";
 import { commands } from "./commands.ts";
 import { createAlertController } from "./io/alerts.ts";
 import { createHeartbeatController } from "./io/heartbeats.ts";
@@ -17,12 +17,7 @@ export const managerFeature: ManagerFeature = {
     createHeartbeatController({ ...port, post }),
     createUsageController(port.clock, port.getComponent(createUsageCollector)),
   ],
-  checkCluster: async (nodes, { manager, report }) => {
-    const advice = findTwoManagersAdvice([...manager.view().nodes()]);
-    if (advice === undefined) return;
-    const problem = { cause: advice.cause, fix: `${advice.fix} with \`${advice.command}\``, isWarning: true };
-    for (const node of nodes) if (node.spec.Role === "manager") report.add("node", [node], problem);
-  },
+  checkCluster: checkManagerCount,
   findWorkToSuspend: (view) => ([...view.alerts()].some(isHeartbeat) ? { SuspendedHeartbeats: true } : undefined),
   createMonitor: ({ options, ...port }) =>
     new QuorumAlerts({ ...port, post, file: new QuorumAlertFile(options.quorumAlertPath, options.clusterId) }),

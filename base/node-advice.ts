@@ -25,3 +25,12 @@ export function checkTwoManagers(nodes: readonly NodeRole[]): TwoManagersAdvice 
   const { name } = managers.find(({ isReady }) => !isReady) ?? newer;
   return { cause, fix: "add a third server as a manager, or keep one manager", command: `skein node demote ${name}` };
 }
+
+/**
+ * Names a node in a command that users paste into a shell. Hostnames are untrusted and need not be unique, so the ID
+ * replaces a hostname that has special characters or occurs twice in `hostnames`.
+ */
+export function chooseNodeArgument(id: string, hostname: string, hostnames: readonly string[]): string {
+  const isUnique = hostnames.indexOf(hostname) === hostnames.lastIndexOf(hostname);
+  return isUnique && /^\w[\w.-]*$/.test(hostname) ? hostname : id;
+}
