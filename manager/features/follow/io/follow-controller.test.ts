@@ -136,7 +136,7 @@ test("sends only one alert per update, even across a leader change", async () =>
       findProblems,
       findNotices,
       view: () => leader.state,
-      clock: { now: () => leader.now },
+      clock: { now: () => leader.now, monotonic: () => leader.now },
       post: async ({ body }) => void sent.push(JSON.parse(body).text),
       submit: async (command) => leader.mustRun(command),
     }).run(new AbortController().signal);
