@@ -5,7 +5,8 @@ import type { LocalReport } from "./local-restart.ts";
 /** Whether a local task must get no traffic, even if the leader still lists it as a backend. */
 export function isReportedDown(report: LocalReport | undefined): boolean {
   if (report === undefined) return false;
-  return isTerminal({ status: report }) || (report.restartedAt !== undefined && report.state !== "running");
+  if (isTerminal({ status: report }) || report.isInterrupted === true) return true;
+  return report.restartedAt !== undefined && report.state !== "running";
 }
 
 /** Returns the assignments for the data plane, corrected by the state of this node's containers. */

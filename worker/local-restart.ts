@@ -4,10 +4,12 @@ import { getNodeVolumeSources } from "../model/labels/volume-affinity.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { restartBlockers } from "../model/task/local-restart.ts";
 
-/** A report as the worker stores it. The leader ignores the additional field. */
+/** A report as the worker stores it. The leader ignores the additional fields. */
 export interface LocalReport extends TaskReport {
   /** The times of the container's latest restarts without a leader. */
   readonly restartedAt?: readonly Instant[];
+  /** Set on an interrupted task until its container has been started again. */
+  readonly awaitsResume?: true;
 }
 
 /** A search for the leader must last this long before the node restarts anything. An election takes less time. */

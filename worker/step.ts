@@ -10,6 +10,7 @@ import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
+import { decideResume, getProbeTime, type HealthProbe, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 import { getRouteReadiness, listCheckedPorts, type PortCheck, type RouteReadiness } from "./route-readiness.ts";
@@ -41,6 +42,11 @@ export interface TaskContext {
   readonly awaitsVolume?: boolean;
   readonly path: DataPlaneStatus;
   readonly stop?: StopProgress;
+  /** True if the host or the engine has stopped the container, until the task resumes. */
+  readonly wasInterrupted?: boolean;
+  readonly healthProbe?: HealthProbe;
+  /** True if the node has a leader, and has received the assignments of the current session. */
+  readonly hasLeader?: boolean;
   /** The time since which the node has been searching for a leader. */
   readonly leaderlessSince?: MonotonicTime | undefined;
 }
@@ -82,6 +88,10 @@ export type Step =
   | { readonly do: "pull" | "create" | "start" | "remove" | "forget" }
   /** Resume a terminated task, and start its container unless an operator has already started it. */
   | { readonly do: "restart" }
+  /** Start the container of an interrupted task again. */
+  | { readonly do: "resume" }
+  /** Run the container's health check once. */
+  | { readonly do: "probe" }
   /** Wait until the container listens on these ports, up to a timeout. */
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
   /** Check once whether these ports of HTTP routes accept connections. */
@@ -119,6 +129,9 @@ export function getNextStep(context: TaskContext, now: MonotonicTime): Step {
   const state = getReportedState(context);
   if (taskStates[state] > taskStates.running) return stepTerminated(context, context.item, now);
   if (desiredState === "shutdown" || desiredState === "remove") return stepShutdown(context, now);
+  if (context.report?.awaitsResume === true) return stepInterrupted(context, context.item, now);
+  if (isInterrupted(context, state))
+    return { do: "report", report: { ...buildRestartReport(context), isInterrupted: true, awaitsResume: true } };
   switch (state) {
     case "accepted":
       return reportStatus(context, { state: "preparing", message: "preparing" });
@@ -163,7 +176,13 @@ export function buildFailureReport(context: TaskContext, error: string): NewRepo
   return buildReport(context, { state, message: context.report?.message ?? "", error });
 }
 
-/** Returns the report with which a terminated task resumes. */
+/** Returns the report for an interrupted task that does not resume. The leader replaces it without using an attempt. */
+export function buildInterruptionReport(context: TaskContext, cause?: string): NewReport {
+  const report = buildFailureReport(context, cause === undefined ? interruptedError : `${interruptedError}: ${cause}`);
+  return context.item?.spec.RestartPolicy?.Condition === "none" ? report : { ...report, isInterrupted: true };
+}
+
+/** Returns the report with which a terminated or interrupted task starts again. */
 export function buildRestartReport(context: TaskContext): NewReport {
   const { exitCode: _, ...report } = buildReport(context, starting);
   return report;
@@ -183,6 +202,25 @@ function stepTerminated(context: TaskContext, item: TaskItem, now: MonotonicTime
   if ("reason" in decision) return { do: "wait", until: never, restartRefusal: decision.reason };
   if (now < reportedAt + decision.delayMs) return { do: "wait", until: reportedAt + decision.delayMs };
   return path.ready ? { do: "restart" } : idle;
+}
+
+function isInterrupted({ container, wasInterrupted, stop }: TaskContext, state: TaskState): boolean {
+  // A power failure can lose the engine's record of the start.
+  if (state === "running" && container?.state === "created") return true;
+  const hasStarted = state === "starting" || state === "running";
+  return hasStarted && container?.state === "exited" && wasInterrupted === true && stop === undefined;
+}
+
+function stepInterrupted(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
+  const { container, hasLeader, leaderlessSince = never, path } = context;
+  if (container === undefined)
+    return { do: "report", report: buildInterruptionReport(context, "the container no longer exists") };
+  if (container.state === "running") return { do: "report", report: buildRestartReport(context) };
+  const graceEnd = leaderlessSince + leaderlessGraceMs;
+  const decision = decideResume(item, hasLeader === true ? "present" : now < graceEnd ? "pending" : "absent");
+  if (decision.do === "wait") return { ...decision, until: now < graceEnd ? graceEnd : never };
+  if (decision.do === "fail") return { do: "report", report: buildInterruptionReport(context) };
+  return path.ready ? { do: "resume" } : waitForDataPlane(context, now);
 }
 
 function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
@@ -217,7 +255,10 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
   if (container.state === "created") return context.path.ready ? { do: "start" } : waitForDataPlane(context, now);
   if (container.state === "exited") return reportExit(context, container);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
-  if (container.health === "starting") return idle;
+  if (container.health === "starting" && context.healthProbe?.hasPassed !== true) {
+    const until = context.report?.isInterrupted ? getProbeTime(context.reportedAt, context.healthProbe) : never;
+    return now < until ? { do: "wait", until } : { do: "probe" };
+  }
   // A task receives traffic once it is reported as running. The port of a route is known to be required, so the task
   // waits for that port without a time limit, and even if its health check has passed.
   const routes = getRouteReadiness(context, item);
@@ -402,6 +443,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
     ...update,
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(report?.restartedAt !== undefined && { restartedAt: report.restartedAt }),
+    ...(report?.isInterrupted && report.state === "starting" && update.state === "starting" && { isInterrupted: true }),
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
     // After a failed start, the container stays in the "created" state and has an exit code. For example, the code is

@@ -52,17 +52,38 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const task = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
   if (task !== stored) draft.put("task", task);
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
-  if (isForwardTransition(task, report)) {
+  if (report.isInterrupted === true && report.state === "starting") observeInterruption(draft, task, report, now);
+  else if (isForwardTransition(task, report)) {
     const status = withReportedDetails(buildStatus(task, report, now), report);
     // Keep the `away` flag on a task that exited while its node was down. The exit is then attributed to the node
     // failure rather than to the task.
-    draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
+    if (!isTerminal({ status })) draft.put("task", { ...present, status });
+    else if (report.isInterrupted !== true) draft.put("task", { ...task, status });
+    else draft.put("task", { ...task, away: away ?? now, status: { ...status, isInterrupted: true } });
   } else if (report.state === task.status.state) {
-    const statusWithNames = withReportedDetails(task.status, report);
+    const statusWithNames = withReportedDetails(endInterruption(task.status, report, now), report);
     const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
   observeStandalone(draft, task, report);
+}
+
+/**
+ * An interrupted task keeps `away` until its container has started again, because the node must first learn whether
+ * the task has been replaced.
+ */
+function observeInterruption(draft: Draft, task: Task, report: TaskReport, now: Instant): void {
+  if (isTerminal(task)) return;
+  const current = isForwardTransition(task, report) ? buildStatus(task, report, now) : task.status;
+  const status = withReportedDetails({ ...current, isInterrupted: true }, report);
+  const next = { ...(report.isStarted === true ? omit(task, ["away"]) : task), status };
+  if (!isSame(next, task)) draft.put("task", next);
+}
+
+/** Returns the same status object if the task was not interrupted. */
+function endInterruption(status: TaskStatus, { pid }: TaskReport, now: Instant): TaskStatus {
+  if (status.isInterrupted !== true || isTerminal({ status })) return status;
+  return { ...omit(status, ["isInterrupted"]), timestamp: now, ...(pid !== undefined && { pid }) };
 }
 
 /** Whether the report contains a new error for a task that the worker cannot stop. */
@@ -87,7 +108,7 @@ const maxAnonymousVolumes = 10;
  */
 function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const { state, message, error, containerId, pid, exitCode, hostPorts = [] } = report;
-  const { error: _, ...kept } = task.status;
+  const kept = omit(task.status, ["error", "isInterrupted"]);
   // Accept at most one host port for each port in the task's spec, so that a node cannot inflate the stored task.
   const boundPorts = hostPorts.slice(0, task.ports.length);
   const anonymousVolumes = hasNodeVolumes(task.spec)
@@ -155,7 +176,7 @@ function withReportedNames(status: TaskStatus, report: TaskReport): TaskStatus {
         ...(containerId !== undefined && { containerId }),
         ...(hostname !== undefined && { hostname }),
         ...(containerName !== undefined && { containerName }),
-        ...(isStarted === true && status.state === "starting" && { isStarted }),
+        ...(isStarted === true && (status.state === "starting" || status.isInterrupted) && { isStarted }),
       };
   return fields.every((field) => next[field] === status[field]) ? status : next;
 }

@@ -157,6 +157,7 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
     ports: service.endpoint.ports,
     ...(startAfter === undefined ? {} : { startAfter }),
     ...(startAfterTask === undefined ? {} : { startAfterTask }),
+    ...(action.replacesLost && { replacesLost: true }),
     ...(byUpdate === undefined ? {} : { byUpdate }),
     ...(replaces === undefined ? {} : { replaces }),
     ...(evacuates === undefined ? {} : { evacuates }),

@@ -63,6 +63,9 @@ export const indexes = {
      * entry from being applied.
      */
     standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
+    /** Tasks that should run, but whose node is or was down, by service. */
+    away: ({ away, desiredState, serviceId }: Task) =>
+      away !== undefined && desiredState === "running" ? serviceId : undefined,
     /** Tasks that have mounts, by node. */
     withMounts: ({ spec, nodeId }: Partial<Task>) => (spec?.ContainerSpec?.Mounts === undefined ? undefined : nodeId),
     network: ({ attachments }: Task) =>

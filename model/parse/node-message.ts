@@ -232,6 +232,7 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     hostPorts: list(boundPort),
     anonymousVolumes: list(freeText),
     isStarted: flag,
+    isInterrupted: flag,
     closedPorts: objectSchema<ClosedPorts>(
       { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag, wasOpen: flag },
       { defaults: { ports: [], listeners: [] } },

@@ -323,6 +323,8 @@ export interface TaskReport {
   readonly containerName?: string;
   /** See `TaskStatus.closedPorts`. A report without this field clears it. */
   readonly closedPorts?: ClosedPorts;
+  /** See `TaskStatus.isInterrupted`. The state is `starting`, even if the task was running before, or `failed`. */
+  readonly isInterrupted?: boolean;
   /** Set for standalone containers only. */
   readonly isStopped?: boolean;
 }

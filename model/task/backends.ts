@@ -76,7 +76,8 @@ export function getHostPortState(task: Task): "ready" | "starting" | undefined {
 }
 
 function wasLastReady(task: Task): boolean {
-  return task.status.state === "running" && task.status.isStopped !== true && isDesiredAlive(task);
+  const { state, isStopped, isInterrupted } = task.status;
+  return state === "running" && isStopped !== true && isInterrupted !== true && isDesiredAlive(task);
 }
 
 function getSlot({ slot, nodeId }: Task): number | string | undefined {

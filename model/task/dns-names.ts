@@ -9,10 +9,10 @@ export function shortContainerId(id: string): string {
 
 /** Whether the task has DNS records but receives no load-balanced traffic yet, because it has not opened its ports. */
 export function isAwaitingPorts(task: Task): boolean {
-  const { state, isStarted } = task.status;
+  const { state, isStarted, isInterrupted } = task.status;
   return (
     !isExcludedFromTraffic(task) &&
-    state === "starting" &&
+    (state === "starting" || isInterrupted === true) &&
     isStarted === true &&
     isDesiredAlive(task) &&
     task.away === undefined

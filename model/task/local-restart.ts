@@ -11,12 +11,14 @@ export const restartBlockers = {
 export type RestartBlocker = keyof typeof restartBlockers;
 
 /**
- * The terms on which a node restarts a replica's container while it cannot reach a leader. The leader sends them in
- * advance, because they depend on the service and on other nodes' volumes.
+ * The terms on which a node starts a replica's container again, after an interruption or while it cannot reach a leader.
+ * The leader sends them in advance, because they depend on the service and on other nodes' volumes.
  */
 export interface LocalRestart {
-  /** If set, only an operator can start the container again. */
+  /** If set, only an operator can start the container again while there is no leader. */
   readonly blockedBy?: RestartBlocker;
+  /** Whether another task has taken over while this task's node was down. An interrupted task then does not resume. */
+  readonly isReplaced?: boolean;
   /** The times of the leader's restarts that count towards the policy's `MaxAttempts`. */
   readonly attempts?: readonly number[];
 }

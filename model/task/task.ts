@@ -34,6 +34,8 @@ export interface Task {
   readonly ports: readonly PortConfig[];
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
+  /** Set if the task replaces a task that was lost with its node, or interrupted. Such a restart uses no attempt. */
+  readonly replacesLost?: true;
   /**
    * The predecessor task, which must stop before this task is promoted to `running`. The wait ends early if the
    * predecessor's node is gone or fails to stop the predecessor.
@@ -172,6 +174,11 @@ export interface TaskStatus {
    * as long as the container exists.
    */
   readonly isStopped?: boolean;
+  /**
+   * Set if the host or the engine has stopped the container, until the task is ready again. The state stays `running`
+   * in the meantime. A `failed` task with this field could not be resumed.
+   */
+  readonly isInterrupted?: boolean;
   /** The time when the task was first seen running. Update monitoring and restart windows start at this time. */
   readonly runningAt?: Instant;
 }
@@ -268,7 +275,7 @@ export function isDesiredAlive(task: Task): boolean {
 
 /** Returns whether the task was last reported as running and should keep running. */
 export function isRunning({ desiredState, status }: Task): boolean {
-  return desiredState === "running" && status.state === "running";
+  return desiredState === "running" && status.state === "running" && status.isInterrupted !== true;
 }
 
 /** Returns whether the task is running on a reachable node. */
@@ -308,6 +315,15 @@ export function markAbandoned(task: Task): Task {
 /** Whether the task's addresses must not be given to another task. */
 export function holdsAddresses(task: Task): boolean {
   return !isTerminal(task) || task.isAbandoned === true;
+}
+
+/** Whether the task's creation used an attempt of the restart policy. Only restarts set `startAfter`. */
+export function isAttempt({ startAfter, replacesLost }: Task): boolean {
+  return startAfter !== undefined && replacesLost !== true;
+}
+
+export function isUnplacedReplacement(task: Task): boolean {
+  return task.replacesLost === true && !isAssigned(task);
 }
 
 export function compareByAge(left: Task, right: Task): number {

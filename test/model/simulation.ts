@@ -27,6 +27,7 @@ import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
 import { getRows } from "./leader.ts";
 import { checkMinAvailable } from "./min-available-invariant.ts";
+import { RebootInvariants } from "./reboots/reboot-invariants.ts";
 import { Storage } from "./storage/storage.ts";
 import { toText, Worker } from "./worker.ts";
 
@@ -50,6 +51,7 @@ export class ClusterSimulation {
   readonly #storage: Storage | undefined;
   readonly #faults: NodeFaults;
   readonly #faultInvariants: FaultInvariants;
+  readonly #rebootInvariants: RebootInvariants;
   #hasLeader = true;
   /** The last backup of the cluster state. */
   #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
@@ -63,6 +65,7 @@ export class ClusterSimulation {
     this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
     this.#faults = new NodeFaults(this.#world);
     this.#faultInvariants = new FaultInvariants(this.#faults, options.reached);
+    this.#rebootInvariants = new RebootInvariants(options.reached);
     this.#world.onApplied = (changes) => this.#checkEntry(changes);
     this.#storage = options.hasStorage === true ? new Storage(this.#world, options.reached) : undefined;
     this.#addWorker(asId("m1"));
@@ -125,6 +128,9 @@ export class ClusterSimulation {
       this.#workers.get(asId(name))?.crash();
       this.#storage?.restartNode(asId(name));
     },
+    "restart-engine": (name) => this.#workers.get(asId(name))?.restartEngine(),
+    reboot: (name) => this.#reboot(name, 0),
+    "quiet-reboot": (name, _, ms) => this.#rebootIdleCluster(name, Number(ms)),
     revive: (name) => this.#revive(asId(name)),
     unknown: () => this.#loseSessions(),
     sync: (name) => this.#withReachableWorker(name, (worker) => this.#sync(worker)),
@@ -196,6 +202,28 @@ export class ClusterSimulation {
     for (const { id } of connected) this.#revive(id);
   }
 
+  /** Reboots a host cleanly, so that the node can still report the stops. A long reboot takes the node down. */
+  async #reboot(name: string, downMs: number): Promise<void> {
+    const worker = this.#reachableWorkers().find(({ id }) => id === name);
+    if (worker === undefined) return;
+    worker.crash();
+    this.#observe([this.#reports(worker, undefined)]);
+    this.#storage?.restartNode(worker.id);
+    if (downMs > 0) this.#kill(name);
+    await this.#wait(downMs);
+    this.#revive(worker.id);
+  }
+
+  /** If nothing else is happening, every change must be a result of the reboot. */
+  async #rebootIdleCluster(name: string, downMs: number): Promise<void> {
+    this.#heal();
+    await this.converge();
+    const before = [...this.#world.state.tasks()];
+    await this.#reboot(name, downMs);
+    await this.#work();
+    this.#rebootInvariants.checkReboot(this.#world.state, before, downMs > 0 && this.#workers.size > 1);
+  }
+
   #join(name: string): void {
     const id = asId<"node">(name);
     if (this.#world.state.node(id) !== undefined) return;
@@ -209,6 +237,7 @@ export class ClusterSimulation {
     this.#storage?.attach(worker);
     const { accepts } = worker;
     worker.accepts = (item) => this.#faults.getCreationError(id) === undefined && accepts(item);
+    worker.onResume = (item) => this.#rebootInvariants.checkResume(this.#world.state, item, this.#workers.values());
     worker.isCutOff = () => !this.#hasLeader || this.#world.state.node(id)?.status.state === "down";
     this.#faults.report();
   }

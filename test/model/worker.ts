@@ -6,6 +6,7 @@ import type { Assignments, TaskItem, TaskReport } from "../../model/task/assignm
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
+import { decideResume } from "../../worker/interruption.ts";
 import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
 import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
 import { addRestart, decideRestart, mustWaitForRestarted } from "../../worker/local-restart.ts";
@@ -22,6 +23,8 @@ export class Worker {
   accepts: (item: TaskItem) => boolean = () => true;
   /** Whether the node is a member of the swarm, but cannot reach the leader. */
   isCutOff: () => boolean = () => false;
+  /** Called before the container of an interrupted task starts again. */
+  onResume: (item: TaskItem) => void = () => undefined;
   #stream = new AssignmentStream();
   #reader = new AssignmentReader();
   #items: Assignments = new Map();
@@ -33,6 +36,9 @@ export class Worker {
   readonly #origins = new Map<TaskId, TaskItem>();
   readonly #exited = new Set<TaskId>();
   readonly #restarts = new Map<TaskId, readonly number[]>();
+  /** The interrupted tasks that are not ready again yet. */
+  readonly #interruptions = new Map<TaskId, "stopped" | "resumed">();
+  #hasCurrentAssignments = false;
   #outbox: TaskReport[] = [];
 
   constructor(id: NodeId) {
@@ -46,6 +52,7 @@ export class Worker {
    */
   reconnect(): void {
     if (this.#returns % 2 === 0) this.#restartContainers();
+    this.#hasCurrentAssignments = false;
     const mode = this.#returns++ % 3;
     if (mode === 1) this.#items = fromDisk(this.#items);
     const held = mode === 2 ? this.#earlier : this.#items;
@@ -59,6 +66,7 @@ export class Worker {
       this.#earlier = this.#items;
       this.#items = this.#reader.read(this.#items, parseAssignmentPart(part)) ?? this.#items;
     }
+    this.#hasCurrentAssignments = true;
     const assigned = new Set(this.#assignedTasks().map(({ id }) => id));
     for (const [id, item] of this.#origins) {
       if (assigned.has(id)) continue;
@@ -66,6 +74,7 @@ export class Worker {
       this.#origins.delete(id);
       this.#exited.delete(id);
       this.#restarts.delete(id);
+      this.#interruptions.delete(id);
       this.onContainerChange(item, "remove");
     }
     for (const item of this.#assignedTasks()) if (!this.#origins.has(item.id)) this.#origins.set(item.id, item);
@@ -78,7 +87,11 @@ export class Worker {
 
   /** Returns the tasks whose containers are starting or running, even if the worker has not reported that state yet. */
   activeTasks(): readonly TaskId[] {
-    return [...this.#containers].flatMap(([id, state]) => (state === "starting" || state === "running" ? [id] : []));
+    return [...this.#containers]
+      .filter(
+        ([id, state]) => (state === "starting" || state === "running") && this.#interruptions.get(id) !== "stopped",
+      )
+      .map(([id]) => id);
   }
 
   backupJobs(): readonly BackupJobItem[] {
@@ -113,9 +126,22 @@ export class Worker {
     if (victim !== undefined) this.#report(victim[0], random.chance(0.3) ? "complete" : "failed");
   }
 
-  /** Simulates a host reboot, which stops all containers. */
+  /** Simulates a host reboot, which stops all containers and ends the session. */
   crash(): void {
-    for (const [id, state] of this.#containers) if (isAlive(state)) this.#report(id, "failed");
+    this.#hasCurrentAssignments = false;
+    this.restartEngine();
+  }
+
+  /** Stops all containers. */
+  restartEngine(): void {
+    const active = this.activeTasks();
+    for (const item of this.#assignedTasks().filter(({ id }) => active.includes(id))) {
+      this.onContainerChange(this.#origins.get(item.id) ?? item, "failed");
+      this.#interruptions.set(item.id, "stopped");
+      this.#containers.set(item.id, "starting");
+      this.#report(item.id, "starting");
+      if (decideResume(item, "pending").do === "fail") this.#report(item.id, "failed");
+    }
   }
 
   /**
@@ -135,15 +161,32 @@ export class Worker {
 
   #restartContainers(): void {
     for (const item of this.#assignedTasks()) {
+      if (this.#resume(item, "absent")) this.#report(item.id, "running");
       const [state, restartedAt = []] = [this.#containers.get(item.id), this.#restarts.get(item.id)];
       if (state === undefined || !this.#exited.has(item.id)) continue;
       const report = { taskId: item.id, state, timestamp: 0, message: "", restartedAt };
       if ("reason" in decideRestart(item, report) || !this.accepts(item)) continue;
       this.#restarts.set(item.id, addRestart(item, report, 0));
       this.#exited.delete(item.id);
+      this.#interruptions.delete(item.id);
       this.#outbox = this.#outbox.filter(({ taskId }) => taskId !== item.id);
       this.#report(item.id, "running");
     }
+  }
+
+  /** Returns true if the task was interrupted, and its container has started again. */
+  #resume(item: TaskItem, leader: "present" | "pending" | "absent"): boolean {
+    const { id, desiredState } = item;
+    if (this.#interruptions.get(id) !== "stopped" || this.#containers.get(id) !== "starting") return false;
+    if (desiredState !== "running") return false;
+    const decision = decideResume(item, leader).do;
+    const isAccepted = this.accepts(item);
+    if (decision === "fail" || (leader === "present" && !isAccepted)) this.#report(id, "failed");
+    if (decision !== "resume" || !isAccepted) return false;
+    this.onResume(item);
+    this.#interruptions.set(id, "resumed");
+    this.onContainerChange(this.#origins.get(id) ?? item, "starting");
+    return true;
   }
 
   #waitsForRestarted(item: TaskItem): boolean {
@@ -153,6 +196,12 @@ export class Worker {
   }
 
   #step(id: TaskId, desired: DesiredState, faultSource: Random | undefined): boolean {
+    const current = this.#items.get(`task/${id}`);
+    if (current?.kind === "task" && desired === "running" && this.#interruptions.get(id) === "stopped") {
+      const before = this.#containers.get(id);
+      const hasLeader = this.#hasCurrentAssignments && !this.isCutOff();
+      return this.#resume(current, hasLeader ? "present" : "pending") || this.#containers.get(id) !== before;
+    }
     const next = getNextState(this.#containers.get(id) ?? "assigned", desired, faultSource);
     const item = this.#origins.get(id);
     if (next === "starting" && item !== undefined && this.#waitsForRestarted(item)) return false;
@@ -169,7 +218,23 @@ export class Worker {
     this.#containers.set(id, state);
     if (hasExited) this.#exited.add(id);
     const exit = this.#exited.has(id) && { exitCode: state === "failed" ? 1 : 0 };
-    this.#outbox.push({ taskId: id, state, timestamp: 0, message: state, ...exit });
+    const interruption = this.#interruptions.get(id);
+    const isRestartable = item?.spec.RestartPolicy?.Condition !== "none";
+    const isInterrupted =
+      state === "starting"
+        ? interruption !== undefined
+        : state === "failed" && interruption === "stopped" && isRestartable;
+    // The state goes backwards, so the reports must stay in order, as they do in a real session.
+    if (interruption !== undefined) this.#outbox = this.#outbox.filter(({ taskId }) => taskId !== id);
+    if (interruption === "resumed" && state !== "starting") this.#interruptions.delete(id);
+    this.#outbox.push({
+      taskId: id,
+      state,
+      timestamp: 0,
+      message: state,
+      ...exit,
+      ...(isInterrupted && { isInterrupted }),
+    });
   }
 }
 

@@ -20,6 +20,8 @@ export interface StateFile {
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
+  /** See `SavedState.engineRun`. Older versions ignore this field, and omit it when they write the file. */
+  readonly engineRun?: string | undefined;
   /**
    * Routes and proxy settings. They are stored separately from `assignments`, because older Skein versions do not
    * support these items.

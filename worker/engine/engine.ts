@@ -20,6 +20,11 @@ export interface Engine {
   /** Resolves when the runtime behind the engine responds. Waits for as long as the engine responds to pings. */
   pingRuntime?(signal: AbortSignal): Promise<void>;
   info(): Promise<EngineInfo>;
+  /**
+   * Returns a value that changes whenever the engine has stopped all containers: with each start of the engine, or with
+   * each boot if live restore is enabled. Throws "away" as soon as the engine has begun to shut down.
+   */
+  identifyRun(): Promise<string>;
   /** Returns the ID of the local image with this name, or undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;
   /**
@@ -73,6 +78,8 @@ export interface Engine {
    * are rethrown.
    */
   exec(containerId: string, request: ExecRequest): Promise<ExecResult>;
+  /** Runs the container's health check once. The result does not change the container's health status. */
+  passesHealthCheck(containerId: string, signal: AbortSignal): Promise<boolean>;
   /** Force-removes the container and its anonymous volumes. Does nothing if the container does not exist. */
   remove(containerId: string): Promise<void>;
   /** Like `events`, but for a single container that has no Skein labels. */
@@ -170,6 +177,9 @@ export interface EngineInfo {
   readonly plugins: readonly { readonly type: string; readonly name: string }[];
   /** The directory that stores images and container file systems. */
   readonly directory: string;
+  /** The engine's data root. It differs from `directory` if containerd stores the images. */
+  readonly rootDirectory?: string;
+  readonly hasLiveRestore?: boolean;
   /** See `VolumeInventory.storeId`. */
   readonly volumeStoreId?: string;
   /** The resource limits that the engine ignores, because the kernel cannot enforce them. */

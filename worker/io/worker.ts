@@ -13,12 +13,13 @@ import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
-import { isTerminal } from "../../model/task/task.ts";
+import { exitedOnItsOwn, isTerminal } from "../../model/task/task.ts";
 import { getActiveAssignments, isReportedDown } from "../active-assignments.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { DataPlane } from "../data-plane.ts";
 import type { Engine } from "../engine/engine.ts";
 import { createFeatures, type FeatureOptions } from "../features/registry.ts";
+import { mayShareData } from "../interruption.ts";
 import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
 import type { OpenPortLister } from "./executor/listening.ts";
@@ -176,6 +177,8 @@ class WorkerImpl implements Worker {
   #hasCompleteAssignments = false;
   /** True if the leader has announced secrets or configs that have not arrived yet. */
   #hasPendingSecretsOrConfigs = false;
+  /** Identifies the session in which the node last received assignments. */
+  #assignedSession: AbortSignal | undefined;
   #description: Promise<NodeDescription> | undefined;
   #saveTimer: NodeJS.Timeout | undefined;
   /**
@@ -240,6 +243,13 @@ class WorkerImpl implements Worker {
       processes: options.processes ?? "/proc",
       openPorts: options.openPorts,
       onReport: (report, previous) => this.#onReport(report, previous),
+      engineRun: savedState.engineRun,
+      hasLeader: () => this.#assignedSession !== undefined && this.#assignedSession === this.#session.current?.signal,
+      beforeResume: async (task, until) => {
+        await this.#awaitSecretsAndConfigs(task, until);
+        // A session's first assignments precede the commit that marks the node as ready, which a replacement can too.
+        if (mayShareData(task)) await this.#session.untilCommitted(task.id, until);
+      },
       beforeRemove: (record) =>
         Promise.all(this.#features.map(async (feature) => await feature.beforeRemove?.(record))),
       onForget: () => this.#save(),
@@ -315,6 +325,7 @@ class WorkerImpl implements Worker {
       assignments: this.#assignments,
       reports: this.#reports(),
       managers: this.#session.managers,
+      engineRun: this.#executor.engineRun,
       images: [...this.#actions.images.pulled],
     }));
   }
@@ -463,6 +474,11 @@ class WorkerImpl implements Worker {
       isFirst: first,
     };
     for (const feature of this.#features) feature.update?.(update);
+    const session = this.#session.current?.signal;
+    if (session !== this.#assignedSession) {
+      this.#assignedSession = session;
+      this.#executor.advanceInterruptedTasks();
+    }
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
@@ -600,11 +616,12 @@ class WorkerImpl implements Worker {
       findRecord: (id) => this.#executor.records.get(id),
       ensureRecord: (id) => this.#ensureRecord(id),
       inspect: (record) => this.#executor.inspectAndAdvance(record),
-      onSynced: () => {
+      onSynced: (engineRun) => {
+        if (engineRun !== this.#executor.engineRun) this.#save();
         const isFirstSync = !this.#executor.isOpen;
         const wasPresumedDown =
           isFirstSync && [...this.#activeAssignments().values()].some((item) => item.kind === "task" && item.isDown);
-        this.#executor.open();
+        this.#executor.open(engineRun);
         if (isFirstSync) for (const report of this.#reports()) this.#session.report(report);
         if (wasPresumedDown) this.#updateDataPlane();
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
@@ -675,7 +692,9 @@ class WorkerImpl implements Worker {
     if (report.state === "running" && this.#isRunningTaskWithRoute(this.#assignments.get(`task/${report.taskId}`)))
       this.#runInBackground(this.#openPorts());
     this.#notify();
-    this.#save();
+    // After a power failure, an exit that was not saved would count as an interruption.
+    if (exitedOnItsOwn({ status: report })) void this.#logSaveFailure(this.#store.save());
+    else this.#save();
   }
 
   #notify(): void {

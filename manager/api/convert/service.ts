@@ -121,7 +121,9 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
     return new Set(completedTasks.map((task) => getCompletionKey(mode.kind, task))).size;
   };
   return {
-    RunningTasks: count((task) => task.status.state === "running" && task.away === undefined),
+    RunningTasks: count(
+      ({ status, away }) => status.state === "running" && !status.isInterrupted && away === undefined,
+    ),
     DesiredTasks: countDesiredTasks(),
     CompletedTasks: countCompletedTasks(),
   };

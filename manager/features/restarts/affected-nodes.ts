@@ -4,6 +4,7 @@ import { labelNames } from "../../../model/labels/service.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { countsAttempts, findCopyBlocker, hasDisposableData, isOldCopy } from "./rule.ts";
@@ -12,9 +13,16 @@ import { countsAttempts, findCopyBlocker, hasDisposableData, isOldCopy } from ".
 export function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): readonly NodeId[] {
   // Copies are rarely made or abandoned, which does not justify an index of the tasks that mount each volume.
   if (changes.some(changesCopies)) return [...view.nodes()].map(({ id }) => id);
-  return [...new Set(changes.flatMap(listChangedServices))].flatMap((id) =>
-    view.tasksOfService(id).flatMap(({ nodeId }) => nodeId ?? []),
+  const tasks = [...new Set(changes.flatMap(listChangedServices))].flatMap((id) => view.tasksOfService(id));
+  return [...tasks, ...listUnreachableTasks(view, changes)].flatMap(({ nodeId }) => nodeId ?? []);
+}
+
+/** Returns the tasks whose `isReplaced` may have changed. */
+function listUnreachableTasks(view: IndexedView, changes: readonly RowChange[]): readonly Task[] {
+  const services = new Set(
+    changes.flatMap(({ table, row, before }) => (table === "task" ? ((row ?? before)?.serviceId ?? []) : [])),
   );
+  return [...services].flatMap((id) => view.find("task", "away", id));
 }
 
 function changesCopies({ table, row, before }: RowChange): boolean {

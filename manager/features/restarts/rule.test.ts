@@ -35,7 +35,7 @@ test.each([
   ["a remote volume if the task is not replaced", [...remote, "update db skein.on-lost=keep"]],
   ["disposable data", [...oldCopy, "update db skein.volume-affinity=off"]],
 ])("allows restarts for %s", (_, lines) => {
-  expect(getTerms(...lines)).toEqual([{}]);
+  expect(getTerms(...lines)).toEqual([{ isReplaced: false }]);
 });
 
 test.each([
@@ -46,11 +46,19 @@ test.each([
   ["oldCopy", oldCopy],
   ["externalData", remote],
 ])("sends the blocker %s to the node of a running task (%#)", (blockedBy, lines) => {
-  expect(getTerms(...lines)).toEqual([{ blockedBy }]);
+  expect(getTerms(...lines)).toEqual([{ blockedBy, isReplaced: false }]);
 });
 
 test.each(["job=1:1", "skein.release.command=migrate"])("never restarts a task of %s", (option) => {
   expect(getTerms(`create db ${option}`)).toEqual([undefined]);
+});
+
+const lost = ["nodes w1", "availability m1 pause", "create db volume=/srv:/srv", "work", "kill w1", "wait 60000"];
+
+test("marks a lost task as replaced once its replacement has a node", () => {
+  const listReplaced = (...lines: readonly string[]) => getTerms(...lines).map((terms) => terms?.isReplaced);
+  expect(listReplaced(...lost)).toEqual([false]);
+  expect(listReplaced(...lost, "availability m1 active").sort()).toEqual([false, true]);
 });
 
 test("lists the attempts that the leader has used", () => {

@@ -7,7 +7,15 @@ import { isReplica } from "../../../model/release/hold.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
-import { isTerminal, type Task } from "../../../model/task/task.ts";
+import {
+  compareByAge,
+  isAttempt,
+  isLive,
+  isTerminal,
+  isUnplacedReplacement,
+  mayBeRunning,
+  type Task,
+} from "../../../model/task/task.ts";
 import { isDeletedCopy, isRetiredCopy } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
@@ -22,7 +30,7 @@ import { expandVolumeName, getTemplateNode } from "../../volume/copies.ts";
  */
 
 /** Shared by most tasks, so that their assignments can be compared by reference. */
-const unrestricted: LocalRestart = {};
+const unrestricted: LocalRestart = { isReplaced: false };
 
 /**
  * Returns undefined for a task that must never start twice, such as a job or a release command. A canary is excluded
@@ -32,8 +40,18 @@ export function getLocalRestart(view: IndexedView, service: Service, task: Task)
   if (task.desiredState !== "running" || isTerminal(task) || !isReplica(task)) return undefined;
   if (task.nodeId === undefined || task.spec.Runtime === "attachment") return undefined;
   const blockedBy = findBlocker(view, service, task, task.nodeId);
-  if (blockedBy !== undefined) return { blockedBy };
-  return countsAttempts(task) ? { attempts: listAttempts(view, task) } : unrestricted;
+  const isReplaced = task.away !== undefined && view.tasksOfService(service.id).some((other) => takesOver(other, task));
+  if (blockedBy !== undefined) return { blockedBy, isReplaced };
+  if (countsAttempts(task)) return { attempts: listAttempts(view, task), isReplaced };
+  return isReplaced ? { isReplaced } : unrestricted;
+}
+
+/** Whether the other task may run, or can start, without waiting for the task. */
+function takesOver(other: Task, task: Task): boolean {
+  if (other.id === task.id || task.slot === 0 || other.slot !== task.slot || !isReplica(other)) return false;
+  // If both nodes were down, the newer task resumes.
+  if (other.away !== undefined && compareByAge(other, task) < 0) return false;
+  return mayBeRunning(other) || (isLive(other) && other.startAfterTask !== task.id && !isUnplacedReplacement(other));
 }
 
 function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: NodeId): RestartBlocker | undefined {
@@ -82,7 +100,7 @@ function canBeReplaced({ spec }: Service, task: Task): boolean {
   return spec.Mode.Global === undefined && getServiceSettings(spec).onLost.kind === "replace" && !isPinned;
 }
 
-/** Only restarts set `startAfter`. */
+/** Whether the task's slot may have used some of its limited attempts. */
 export function countsAttempts({ spec, startAfter }: Task): boolean {
   return startAfter !== undefined && (spec.RestartPolicy?.MaxAttempts ?? 0) > 0;
 }
@@ -96,7 +114,7 @@ function listAttempts(view: IndexedView, task: Task): readonly number[] {
   const getTimes = (matches: (other: Task) => boolean): number[] =>
     history.filter(matches).map(({ meta }) => meta.createdAt);
   const since = getMaximum([0, ...getTimes(({ specVersion }) => specVersion !== task.specVersion)]);
-  return getTimes((other) => countsAttempts(other) && other.specVersion === task.specVersion)
+  return getTimes((other) => isAttempt(other) && other.specVersion === task.specVersion)
     .filter((at) => at >= since)
     .sort((left, right) => left - right);
 }

@@ -180,7 +180,7 @@ function toTaskFailure({ id, serviceName, slot, nodeId }: Task, error: string): 
 
 /** The restart counter works without a task history, but does not count exits with code 0. */
 function findCrash({ restart, meta }: Task, tasks: readonly Task[]): Crash | undefined {
-  const exits = tasks.filter(exitedOnItsOwn);
+  const exits = tasks.filter((task) => exitedOnItsOwn(task) && task.status.isInterrupted !== true);
   const last = exits.at(-1);
   const failure = last && describeTaskFailure(last);
   const error = failure?.cause ?? restart?.error;

@@ -44,6 +44,7 @@ export interface StartAction {
   readonly desired: "ready" | "running" | "complete";
   readonly startAfter?: Instant;
   readonly startAfterTask?: TaskId;
+  readonly replacesLost?: true;
   readonly byUpdate?: true;
   readonly replaces?: TaskId;
   readonly evacuates?: true;

@@ -2,7 +2,13 @@ import type { Instant } from "../../../base/clock.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
+import {
+  isDesiredAlive,
+  isTerminal,
+  isUnplacedReplacement,
+  mayBeRunning,
+  type Task,
+} from "../../../model/task/task.ts";
 import { getSlotKey } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
@@ -43,7 +49,9 @@ export function markUnreachableTasks(
  */
 export function findSurplusTasks(tasks: readonly Task[], isUpToDate: (task: Task) => boolean): readonly Task[] {
   const liveTasks = tasks.filter((task) => !isTerminal(task));
-  const survivor = liveTasks.find((task) => task.status.state === "running" && task.away === undefined);
+  const survivor = liveTasks.find(
+    (task) => task.status.state === "running" && task.status.isInterrupted !== true && task.away === undefined,
+  );
   if (survivor === undefined) return [];
   const candidates = [
     ...liveTasks.filter((task) => task !== survivor && task.away === undefined),
@@ -52,6 +60,17 @@ export function findSurplusTasks(tasks: readonly Task[], isUpToDate: (task: Task
   const hasSameSpec = (task: Task): boolean =>
     task.specVersion === survivor.specVersion || (isUpToDate(task) && isUpToDate(survivor));
   return candidates.filter((task) => hasSameSpec(task) && task.replaces !== survivor.id);
+}
+
+/**
+ * Returns the replacements that have found no node by the time the lost task's node is back. They would start on that
+ * node, next to the task that it resumes. A replacement that is tied to the node's volumes waits for the task instead.
+ */
+export function findUnneededReplacements(
+  evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
+): readonly Task[] {
+  if (!evaluations.some(({ task, node }) => task.away !== undefined && node?.status.state === "ready")) return [];
+  return evaluations.map(({ task }) => task).filter((task) => isUnplacedReplacement(task) && task.homeId === undefined);
 }
 
 function getNewerUnreachableTasks(liveTasks: readonly Task[], survivor: Task): readonly Task[] {

@@ -2,13 +2,14 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, omit } from "../../../base/collections.ts";
 import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { isAssigned, isAttempt, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
 import { getNextRestart, getRestartAfterMove } from "./backoff.ts";
 import {
   findSurplusTasks,
+  findUnneededReplacements,
   getPossibleWriters,
   getReplacementTime,
   isFenced,
@@ -48,7 +49,9 @@ export function repairSlot(
   const surplus =
     unreachableActions.length > 0
       ? []
-      : findSurplusTasks(stayingTasks, isUpToDate).filter((task) => disruptionBudget.take([task]));
+      : [...new Set([...findSurplusTasks(stayingTasks, isUpToDate), ...findUnneededReplacements(staying)])].filter(
+          (task) => disruptionBudget.take([task]),
+        );
   const actions = [
     ...unreachableActions,
     ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown"),
@@ -141,18 +144,15 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   const { Condition = "any", MaxAttempts = 0, Window = 0 } = task.spec.RestartPolicy ?? {};
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
-  if (MaxAttempts === 0) return true;
+  if (MaxAttempts === 0 || task.status.isInterrupted === true) return true;
   // Count only the attempts since the last task that had a different spec. Older tasks may have the current spec
   // version too, because a rollback restores an earlier version.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
   const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = getMaximum([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
-  // Only restarts set `startAfter`, so the slot's first task and tasks created by an update do not count as attempts.
   const attempts = siblings.filter(
     (candidate) =>
-      candidate.specVersion === task.specVersion &&
-      candidate.startAfter !== undefined &&
-      candidate.meta.createdAt >= since,
+      candidate.specVersion === task.specVersion && isAttempt(candidate) && candidate.meta.createdAt >= since,
   );
   return attempts.length < MaxAttempts;
 }
@@ -247,5 +247,7 @@ export function buildReplacement(
   const place = slot.nodeId === undefined ? {} : { nodeId: slot.nodeId };
   const predecessorField = startAfterTask === undefined ? {} : { startAfterTask };
   const count = restart === undefined ? {} : { restart };
-  return { kind: "start", slot: slot.number, ...place, desired: "ready", startAfter, ...predecessorField, ...count };
+  const isLost = loss === "away" || loss === "down" || loss === "gone";
+  const fields = { ...place, ...predecessorField, ...count, ...(isLost && { replacesLost: true as const }) };
+  return { kind: "start", slot: slot.number, desired: "ready", startAfter, ...fields };
 }

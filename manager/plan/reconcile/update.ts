@@ -358,7 +358,7 @@ function findFailure(
 }
 
 function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
-  if (!exitedOnItsOwn(task)) return false;
+  if (!exitedOnItsOwn(task) || task.status.isInterrupted === true) return false;
   const { runningAt, timestamp } = task.status;
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }

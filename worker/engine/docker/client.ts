@@ -20,7 +20,8 @@ import type {
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
-import { execInContainer } from "./exec.ts";
+import { identifyRun } from "./engine-run.ts";
+import { execInContainer, runHealthCheck } from "./exec.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { buildPullQuery } from "./image-reference.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
@@ -103,6 +104,10 @@ export class DockerEngine implements Engine {
     return { ...info, plugins, directory: getImageDirectory(response), volumeStoreId: await computeStoreId(response) };
   }
 
+  identifyRun(): Promise<string> {
+    return identifyRun(this.#http, () => this.info());
+  }
+
   async imageId(image: string): Promise<string | undefined> {
     const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
     return (found as { readonly Id: string } | undefined)?.Id;
@@ -170,6 +175,10 @@ export class DockerEngine implements Engine {
 
   exec(containerId: string, request: ExecRequest): Promise<ExecResult> {
     return execInContainer({ http: this.#http, socketPath: this.#socketPath }, containerId, request);
+  }
+
+  passesHealthCheck(containerId: string, signal: AbortSignal): Promise<boolean> {
+    return runHealthCheck({ http: this.#http, socketPath: this.#socketPath }, containerId, signal);
   }
 
   async remove(containerId: string): Promise<void> {

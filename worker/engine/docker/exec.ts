@@ -2,11 +2,14 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { request } from "node:http";
 import type { Socket } from "node:net";
+import { nanosPerMs } from "../../../base/clock.ts";
 import { EngineError } from "../../../base/docker/error.ts";
 import { LogFrameDecoder } from "../../../base/docker/log-frames.ts";
 import { type DockerHttp, toUnavailableError } from "../../../base/io/docker-client.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { ExecRequest, ExecResult } from "../engine.ts";
+import type { InspectResponse } from "./responses.ts";
 
 /**
  * A shell wrapper that prevents lost output. Two seconds after an exec process exits, the engine discards any output
@@ -30,11 +33,32 @@ interface ExecInspection {
   readonly Pid: number;
 }
 
-/** See `Engine.exec`. */
+interface Connection {
+  readonly http: DockerHttp;
+  readonly socketPath: string;
+}
+
+const defaultHealthTimeoutMs = 30_000;
+
+/** See `Engine.passesHealthCheck`. */
+export async function runHealthCheck(connection: Connection, id: string, signal: AbortSignal): Promise<boolean> {
+  const { Config } = (await connection.http.call({ path: `/containers/${id}/json`, signal })) as InspectResponse;
+  const [form, ...test] = Config.Healthcheck?.Test ?? [];
+  if (form !== "CMD" && form !== "CMD-SHELL") return false;
+  const shell = Config.Shell?.length ? Config.Shell : ["/bin/sh", "-c"];
+  const timeoutMs = Math.ceil((Config.Healthcheck?.Timeout ?? 0) / nanosPerMs) || defaultHealthTimeoutMs;
+  const { exitCode } = await withTimeout(timeoutMs, signal, (limit) =>
+    execInContainer(connection, id, { command: "", signal: limit }, form === "CMD" ? test : [...shell, ...test]),
+  );
+  return exitCode === 0;
+}
+
+/** See `Engine.exec`. `args` replaces the request's command, and needs no shell in the container. */
 export async function execInContainer(
-  { http, socketPath }: { readonly http: DockerHttp; readonly socketPath: string },
+  { http, socketPath }: Connection,
   containerId: string,
   { command, input, onOutput, onStart, signal }: ExecRequest,
+  args?: readonly string[],
 ): Promise<ExecResult> {
   const endMarker = Buffer.from(onOutput === undefined ? "" : randomUUID());
   const countMarker = randomUUID();
@@ -43,7 +67,7 @@ export async function execInContainer(
     return input === undefined ? [command] : [inputWrapperScript, "sh", command, countMarker];
   };
   const body = {
-    Cmd: ["sh", "-c", ...getShellArguments()],
+    Cmd: args ?? ["sh", "-c", ...getShellArguments()],
     AttachStdin: input !== undefined || onOutput !== undefined,
     AttachStdout: true,
     AttachStderr: true,

@@ -17,7 +17,12 @@ export interface InspectResponse {
     readonly Hostname?: string;
     readonly StopSignal?: string;
     readonly Tty?: boolean;
-    readonly Healthcheck?: { readonly Retries?: number } | null;
+    readonly Healthcheck?: {
+      readonly Test?: readonly string[] | null;
+      readonly Timeout?: number;
+      readonly Retries?: number;
+    } | null;
+    readonly Shell?: readonly string[] | null;
     /** Keyed by port and protocol, such as "80/tcp". */
     readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;
   };
@@ -112,6 +117,7 @@ export interface InfoResponse extends RegistryInfo {
   readonly NCPU: number;
   readonly MemTotal: number;
   readonly DockerRootDir: string;
+  readonly LiveRestoreEnabled?: boolean;
   /** The engine's setting `node-generic-resources`; older engines do not report it. */
   readonly GenericResources?: readonly GenericResource[] | null;
   readonly Labels: readonly string[] | null;
@@ -206,6 +212,8 @@ export function toEngineInfo(response: InfoResponse): EngineInfo {
     cpus: response.NCPU,
     memoryBytes: response.MemTotal,
     directory: response.DockerRootDir,
+    rootDirectory: response.DockerRootDir,
+    ...(response.LiveRestoreEnabled === true && { hasLiveRestore: true }),
     genericResources: response.GenericResources ?? [],
     labels: Object.fromEntries((response.Labels ?? []).map(splitLabel)),
     plugins,

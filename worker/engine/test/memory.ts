@@ -101,6 +101,10 @@ export class MemoryEngine implements Engine {
   readonly #failures = new Map<MemoryCall, EngineError>();
   #isUnavailable = false;
   #created = 0;
+  #run = 0;
+  #isShuttingDown = false;
+  /** The result of a health check that the worker runs itself. */
+  isHealthCheckPassing = false;
 
   /** Makes the next call of that kind fail with this error. */
   failNext(call: MemoryCall, error: EngineError): void {
@@ -118,6 +122,32 @@ export class MemoryEngine implements Engine {
     if (!isUnavailable) return;
     for (const { feed } of this.#feeds) feed.fail(new EngineError("away", "the engine is unavailable"));
     this.#feeds.clear();
+  }
+
+  /** Stops all containers. Like Docker 20.10, the engine keeps serving its open connections in the meantime. */
+  shutDown(exitCode: number): void {
+    this.#isShuttingDown = true;
+    for (const fake of this.#containers.values()) if (fake.status.state === "running") this.#terminate(fake, exitCode);
+  }
+
+  /** Starts the engine after `shutDown`. */
+  startAgain(): void {
+    this.setUnavailable(true);
+    this.#run += 1;
+    this.#isShuttingDown = false;
+    this.setUnavailable(false);
+  }
+
+  async identifyRun(): Promise<string> {
+    this.#checkAvailable();
+    if (this.#isShuttingDown) throw new EngineError("away", "the engine is unavailable");
+    return `${this.#run}`;
+  }
+
+  async passesHealthCheck(containerId: string): Promise<boolean> {
+    this.#checkAvailable();
+    this.calls.push(`check ${this.#require(containerId).status.name}`);
+    return this.isHealthCheckPassing;
   }
 
   /** Makes the container's process exit on its own. */

@@ -23,7 +23,7 @@ import { ImageManager, type ImageSourceFactory, type PullStatus } from "../image
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
 import { VolumeManager } from "../volumes/manager.ts";
-import { type TaskFileDirectories, TaskFiles } from "./task-files.ts";
+import { hasSecretsAndConfigs, type TaskFileDirectories, TaskFiles } from "./task-files.ts";
 import { toContainerStatus } from "./task-record.ts";
 
 export interface ContainerActionsOptions {
@@ -98,7 +98,7 @@ export class ContainerActions {
    */
   async create(task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
     const { engine, log } = this.#options;
-    const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
+    const { remappedRoot, unsupportedLimits = [] } = await engine.info();
     for (const field of findIgnoredFields(task.spec, unsupportedLimits))
       log("warn", "running the task without an unsupported resource setting", {
         task: task.id,
@@ -119,9 +119,7 @@ export class ContainerActions {
       );
       const { id } = container;
       if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
-      if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, formatHostsFile(plan, id));
-      const files = plan.files.map(({ source }) => source);
-      if (hasSelinux && files.length > 0) await engine.relabel?.(id, files);
+      await this.#completeFiles(plan, task.id, id);
       for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
       return container;
     } catch (error) {
@@ -141,7 +139,28 @@ export class ContainerActions {
     return await this.#plan(task, (await this.#options.engine.info()).remappedRoot);
   }
 
-  /** Throws if the state of this node forbids starting the task's exited container without a leader. */
+  /** Restores the files and networks that a reboot may have removed, and checks the volumes as for a new task. */
+  async prepareResume(task: TaskItem, container: ContainerStatus): Promise<void> {
+    const { engine, assignments, describe } = this.#options;
+    if (hasSecretsAndConfigs(task, assignments())) {
+      const { remappedRoot } = await engine.info();
+      const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+      await this.#completeFiles(plan, task.id, container.id);
+      await this.volumes.reconcile({ plan, task, hostname: (await describe()).hostname, assignments: assignments() });
+      for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
+    }
+    await this.requireRestartable(task, container);
+  }
+
+  /** Finishes the task's files once the container's ID is known. */
+  async #completeFiles(plan: ContainerPlan, task: TaskId, containerId: string): Promise<void> {
+    const { engine } = this.#options;
+    if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task, formatHostsFile(plan, containerId));
+    const files = plan.files.map(({ source }) => source);
+    if (files.length > 0 && (await engine.info()).hasSelinux === true) await engine.relabel?.(containerId, files);
+  }
+
+  /** Throws if the state of this node forbids starting the task's exited container again. */
   async requireRestartable(task: TaskItem, { mounts = [] }: ContainerStatus): Promise<void> {
     const { engine, nodeId, assignments, isRestoringVolume } = this.#options;
     if (this.taskFiles.hasLostSecrets(task))

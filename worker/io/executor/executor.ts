@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { backoffDelay, withJitter } from "../../../base/backoff.ts";
 import { type Clock, type MonotonicTime, never, type Random } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
@@ -11,10 +12,11 @@ import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
 import { listNewHostPorts } from "../../host-ports.ts";
-import { addRestart, isSameReplica, mustWaitForRestarted } from "../../local-restart.ts";
+import { addRestart, isSameReplica, type LocalReport, mustWaitForRestarted } from "../../local-restart.ts";
 import { withClosingTime } from "../../route-readiness.ts";
 import {
   buildFailureReport,
+  buildInterruptionReport,
   buildRestartReport,
   dataPlaneTimeoutMs,
   getNextStep,
@@ -46,6 +48,12 @@ export interface ExecutorOptions {
   readonly processes: string;
   readonly openPorts: OpenPortLister | undefined;
   onReport(report: TaskReport, previous: TaskReport | undefined): void;
+  /** See `SavedState.engineRun`. */
+  readonly engineRun: string | undefined;
+  /** See `TaskContext.hasLeader`. */
+  hasLeader(): boolean;
+  /** Resolves when the node has everything from the leader that it needs to resume the task. */
+  beforeResume(task: TaskItem, signal: AbortSignal): Promise<void>;
   beforeRemove(record: TaskRecord): Promise<unknown>;
   /** Called when the task has been completely removed from this node. */
   onForget(id: TaskId): void;
@@ -79,9 +87,12 @@ export class Executor {
    */
   #open = false;
   #leaderlessSince: MonotonicTime | undefined;
+  #engineRun: string | undefined;
+  #isEngineSuspect = false;
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
+    this.#engineRun = options.engineRun;
   }
 
   get records(): ReadonlyMap<TaskId, TaskRecord> {
@@ -91,7 +102,7 @@ export class Executor {
   record(id: TaskId): TaskRecord {
     const existingRecord = this.#records.get(id);
     if (existingRecord !== undefined) return existingRecord;
-    const record = new TaskRecord(id, this.#options.engine, this.#options.log);
+    const record = new TaskRecord(id, this.#options.engine, this.#options.log, () => this.#hasEngineStopped());
     this.#records.set(id, record);
     return record;
   }
@@ -105,16 +116,47 @@ export class Executor {
     return this.#semaphores.starting.inUse;
   }
 
-  /** Starts processing tasks. Called once the engine's containers have been listed. */
-  open(): void {
+  get engineRun(): string | undefined {
+    return this.#engineRun;
+  }
+
+  /** Starts processing tasks. Called whenever the engine's containers have been listed. */
+  open(engineRun: string): void {
     this.#open = true;
-    for (const record of this.#records.values()) this.advance(record);
+    const isNewRun = engineRun !== this.#engineRun;
+    this.#engineRun = engineRun;
+    for (const record of this.#records.values()) {
+      if (isNewRun) record.retryAt = 0;
+      this.advance(record);
+    }
+  }
+
+  /** Processes the interrupted tasks at once. Called when the leader has sent its assignments. */
+  advanceInterruptedTasks(): void {
+    for (const record of this.#records.values()) {
+      if (record.context.report?.awaitsResume !== true) continue;
+      record.retryAt = 0;
+      this.advance(record);
+    }
+  }
+
+  /** Whether the engine is shutting down, or has done so since the containers were last checked. */
+  async #hasEngineStopped(): Promise<boolean> {
+    const lastRun = this.#engineRun;
+    try {
+      const run = await this.#options.engine.identifyRun();
+      this.#isEngineSuspect = lastRun !== undefined && run !== lastRun;
+    } catch (error) {
+      this.#isEngineSuspect = isEngineError(error, "away");
+    }
+    return this.#isEngineSuspect;
   }
 
   /** While the node has no leader, the executor restarts terminated tasks itself. */
   setLeaderless(isLeaderless: boolean): void {
     this.#leaderlessSince = isLeaderless ? this.#options.clock.monotonic() : undefined;
     if (isLeaderless) for (const record of this.#records.values()) this.advance(record);
+    else this.advanceInterruptedTasks();
   }
 
   /** Processes the tasks whose assignments changed after the given version. Called after the data plane has changed. */
@@ -156,10 +198,11 @@ export class Executor {
   }
 
   /** Stores the task's latest status report. The report is either new, or was loaded from disk after a restart. */
-  recordReport(report: TaskReport): void {
+  recordReport(report: LocalReport): void {
     const record = this.record(report.taskId);
     const now = this.#options.clock.monotonic();
     record.update({ report, reportedAt: now });
+    if (report.awaitsResume === true) record.markRestarted();
     if (report.isStarted === true || report.state === "running")
       record.update({ startedAt: record.context.startedAt ?? now });
   }
@@ -187,7 +230,9 @@ export class Executor {
 
   #buildContext(record: TaskRecord): TaskContext {
     const path = this.#options.dataPlaneSync.getStatus(record.version);
-    return { ...record.context, path, leaderlessSince: this.#leaderlessSince };
+    const leaderlessSince = this.#leaderlessSince;
+    const hasLeader = leaderlessSince === undefined && this.#options.hasLeader();
+    return { ...record.context, path, hasLeader, leaderlessSince };
   }
 
   #forget(record: TaskRecord): void {
@@ -216,9 +261,15 @@ export class Executor {
     if (action.do === "pull") return await this.#pull(record, signal);
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
+    if (action.do === "probe") return await this.#probeHealth(record, signal);
+    if (action.do === "resume") await this.#options.beforeResume(record.item(), signal);
     // Wait outside the semaphore, so that other containers can stop in the meantime.
     if (action.do === "remove") await this.#options.beforeRemove(record);
-    const isStart = action.do === "create" || action.do === "start" || action.do === "restart";
+    const isStart = action.do !== "signal" && action.do !== "remove";
+    // An engine that is shutting down may still start containers. And until the containers of a new run have been
+    // checked, a real exit would count as an interruption.
+    if (isStart && this.#isEngineSuspect && (await this.#hasEngineStopped()))
+      throw new EngineError("away", "the engine is restarting");
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // The task may have changed while the action was waiting for the semaphore. In that case, skip the action and let
       // getNextStep() choose again.
@@ -251,6 +302,13 @@ export class Executor {
     } catch (error) {
       if (!signal.aborted) throw error;
     }
+  }
+
+  async #probeHealth(record: TaskRecord, signal: AbortSignal): Promise<void> {
+    const { engine, clock } = this.#options;
+    // A check that cannot run has failed. Only the engine's own checks can make the container unhealthy.
+    const hasPassed = await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false);
+    record.update({ healthProbe: { at: clock.monotonic(), hasPassed } });
   }
 
   async #checkRoutePorts(record: TaskRecord, ports: readonly number[]): Promise<void> {
@@ -289,6 +347,8 @@ export class Executor {
         return await this.#start(record, signal);
       case "restart":
         return await this.#restart(record, signal);
+      case "resume":
+        return await this.#resume(record, signal);
       case "signal":
         await engine.signal(record.requireContainer(), action.signal);
         record.update({ stop: action.stop });
@@ -320,9 +380,7 @@ export class Executor {
     const isStopped = container !== undefined && container.state !== "running";
     if (isStopped) await actions.requireRestartable(task, container);
     if (this.#getNextStep(record).do !== "restart") return; // A leader has appeared during the checks.
-    const isRival = (other: TaskRecord): boolean => isSameReplica(task, other.item());
-    if (isStopped && hasNodeVolumes(task.spec) && this.#hasOtherActiveTask(record, isRival))
-      throw precondition("another task of the same replica is using its volumes");
+    if (isStopped) this.#requireUnusedVolumes(record);
     log("warn", "restarting task without a leader", {
       task: record.id,
       service: task.serviceName,
@@ -335,6 +393,26 @@ export class Executor {
     });
     if (isStopped)
       await this.#start(record, signal).catch((error: unknown) => this.#handleFailure(record, { do: "start" }, error));
+  }
+
+  async #resume(record: TaskRecord, signal: AbortSignal): Promise<void> {
+    const { actions, log } = this.#options;
+    const task = record.item();
+    await actions.prepareResume(task, assertPresent(record.context.container, "the container of a resumed task"));
+    await this.#requireHostPorts(record);
+    if (this.#getNextStep(record).do !== "resume") return; // The assignments have changed during the checks.
+    if (!this.#buildContext(record).hasLeader) this.#requireUnusedVolumes(record);
+    log("info", "starting an interrupted task again", { task: record.id, service: task.serviceName });
+    record.markRestarted();
+    await this.#start(record, signal);
+    this.report(buildRestartReport(this.#buildContext(record)));
+  }
+
+  #requireUnusedVolumes(record: TaskRecord): void {
+    const task = record.item();
+    const isRival = (other: TaskRecord): boolean => isSameReplica(task, other.item());
+    if (hasNodeVolumes(task.spec) && this.#hasOtherActiveTask(record, isRival))
+      throw precondition("another task of the same replica is using its volumes");
   }
 
   /** Whether another matching task has a container that is running or being started. */
@@ -366,7 +444,14 @@ export class Executor {
     if (error instanceof VolumeInUseError) return record.update({ awaitsVolume: true });
     const now = clock.monotonic();
     const reason = getErrorMessage(error);
-    if (action.do === "restart") {
+    const isResumeRefused = action.do === "resume" && !isEngineError(error, "away");
+    if (isResumeRefused && this.#buildContext(record).hasLeader) {
+      // A task that has to stop is reported as shut down instead.
+      if (this.#getNextStep(record).do !== "resume") return;
+      log("warn", "failed to start an interrupted task again", { task: record.id, reason });
+      return this.report(buildInterruptionReport(this.#buildContext(record), reason));
+    }
+    if (action.do === "restart" || isResumeRefused) {
       this.#logRestartRefusal(record, reason);
       return record.markFailed(now, retryMs.max);
     }

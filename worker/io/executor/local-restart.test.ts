@@ -48,7 +48,8 @@ async function loseLeader(...items: readonly AssignmentItem[]) {
     ...{ engine, harness, applied, countStarts },
     untilServing: (starts: number) => until("t1 serves", () => countStarts() === starts && applied.at(-1) === "up"),
     untilWarning: (text: string) => until(text, () => harness.warnings.some((warning) => warning.includes(text))),
-    reboot: async () => {
+    /** The engine keeps running, so the exit is the task's own. */
+    exitUnobserved: async () => {
       await worker.stop();
       engine.exit(name, 255);
       await rm(join(harness.secretsDir, "tasks"), { recursive: true, force: true });
@@ -87,21 +88,21 @@ test("restarts an unhealthy container, which gets no traffic until it is healthy
   await untilServing(2);
 });
 
-test("starts a task after a reboot, and remembers its attempts", async () => {
+test("restarts a task that exited while skeind was stopped, and remembers its attempts", async () => {
   const task = createTask({ Mounts });
   const node = await loseLeader({
     ...task,
     spec: { ...task.spec, RestartPolicy: { Condition: "any", MaxAttempts: 1 } },
   });
-  await node.reboot();
+  await node.exitUnobserved();
   await node.untilServing(2);
   expect(node.applied[0]).toBe("down");
-  await node.reboot();
+  await node.exitUnobserved();
   await node.untilWarning("no attempts left");
   expect(node.countStarts()).toBe(2);
 });
 
-test("restarts a task with a secret after a crash, but not after a reboot", async () => {
+test("restarts a task with a secret, unless the secret is lost", async () => {
   const Secrets = [
     {
       SecretID: "s1",
@@ -112,7 +113,7 @@ test("restarts a task with a secret after a crash, but not after a reboot", asyn
   const node = await loseLeader(createTask({ Secrets }), { kind: "secret", id: "s1", name: "key", data: "eA==" });
   node.engine.exit(name, 1);
   await node.untilServing(2);
-  await node.reboot();
+  await node.exitUnobserved();
   await node.untilWarning("its secrets were lost");
   expect(node.countStarts()).toBe(2);
 });
@@ -120,7 +121,7 @@ test("restarts a task with a secret after a crash, but not after a reboot", asyn
 test("does not start a task on a volume that is marked as an old copy", async () => {
   const node = await loseLeader(createTask({ Mounts }));
   await node.engine.volumeStore.writeMark("data", { at: 1, isSuperseded: true });
-  await node.reboot();
+  await node.exitUnobserved();
   await node.untilWarning("volume data is an old copy");
   expect(node.countStarts()).toBe(1);
 });

@@ -7,13 +7,14 @@ import type { TaskId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { getConnectedContainerId } from "../../../model/labels/attachment.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { isTerminal } from "../../../model/task/task.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { ContainerEvent, ContainerListing, Engine } from "../../engine/engine.ts";
 import { label } from "../../naming.ts";
 import type { TaskContext } from "../../step.ts";
 import type { Log } from "../log.ts";
 
-type RecordContext = Omit<TaskContext, "path" | "leaderlessSince">;
+type RecordContext = Omit<TaskContext, "path" | "hasLeader" | "leaderlessSince">;
 
 /** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {
@@ -34,6 +35,7 @@ export class TaskRecord {
   /** The last logged reason why the task is not restarted without a leader. */
   restartRefusal: string | undefined;
   readonly #inspections: CoalescedJob;
+  readonly #hasEngineStopped: () => Promise<boolean>;
   /**
    * The engine event that the worker's last action on this container is expected to cause. The field is cleared when
    * the event arrives.
@@ -41,8 +43,10 @@ export class TaskRecord {
   #expectedEvent: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(id: TaskId, engine: Engine, log: Log) {
+  /** `hasEngineStopped` is called when the container is found to have exited. */
+  constructor(id: TaskId, engine: Engine, log: Log, hasEngineStopped = async (): Promise<boolean> => false) {
     this.id = id;
+    this.#hasEngineStopped = hasEngineStopped;
     this.#inspections = new CoalescedJob(() => this.#refreshContainer(engine, log));
   }
 
@@ -95,7 +99,7 @@ export class TaskRecord {
 
   /** Discards the state of the container's previous run. */
   markRestarted(): void {
-    this.context = omit(this.context, ["stop", "listens", "startedAt", "portCheck"]);
+    this.context = omit(this.context, ["stop", "listens", "startedAt", "portCheck", "wasInterrupted", "healthProbe"]);
     this.restartRefusal = undefined;
   }
 
@@ -131,10 +135,18 @@ export class TaskRecord {
   async #refreshContainer(engine: Engine, log: Log): Promise<void> {
     const id = this.containerId;
     const status = id === undefined ? undefined : await this.#inspect(id, engine, log);
+    const wasInterrupted = status?.state === "exited" && this.#shouldBeRunning() && (await this.#hasEngineStopped());
     if (this.containerId !== id) return; // The container was replaced during the inspection, so discard the result. The new container is inspected separately.
     if (status === undefined) this.containerId = undefined;
+    if (wasInterrupted) this.update({ wasInterrupted });
+    else if (status?.state === "running") this.context = omit(this.context, ["wasInterrupted"]);
     const { container: _, ...rest } = this.context;
     this.context = status === undefined ? rest : { ...rest, container: status };
+  }
+
+  #shouldBeRunning(): boolean {
+    const { item, report, stop } = this.context;
+    return item !== undefined && stop === undefined && (report === undefined || !isTerminal({ status: report }));
   }
 
   /**

@@ -27,8 +27,8 @@ interface ContainerWatcherCallbacks {
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
-  /** Called when all containers have been checked. */
-  onSynced(): void;
+  /** Called when all containers have been checked. See `Engine.identifyRun`. */
+  onSynced(engineRun: string): void;
   /** Called each time the engine responds to the periodic ping. */
   onPing?(): void;
   /** Called with the result of each attempt to reach the engine. */
@@ -60,7 +60,8 @@ const relistIntervalMs = 15_000;
  * after `after` checks without an event. It then runs a check only once per `every` intervals.
  */
 const idleCheckSchedule = { after: 2, every: 4 } as const;
-const retryMs = { first: 100, max: 2_000 } as const;
+/** The delay adds to the downtime of every task after a restart of the engine. */
+const retryMs = { first: 100, max: 400 } as const;
 /** How often the engine is pinged. The event stream cannot detect a hanging engine, because the stream stays open. */
 const pingIntervalMs = 5_000;
 /**
@@ -181,6 +182,7 @@ export class ContainerWatcher {
 
   async #checkAllContainers(): Promise<void> {
     const { engine, target } = this.#options;
+    const engineRun = await engine.identifyRun();
     const seenRecords = new Set<TaskRecord>();
     const changedRecords = new Set<TaskRecord>();
     for (const listed of await engine.list(label.managed)) {
@@ -199,7 +201,7 @@ export class ContainerWatcher {
       if (!seenRecords.has(record) && record.containerId !== undefined) changedRecords.add(record);
     }
     await Promise.all([...changedRecords].map((record) => this.#inspections.run(() => record.refresh())));
-    target.onSynced();
+    target.onSynced(engineRun);
   }
 
   #findRecordByLabels(labels: Labels, isGone = false): TaskRecord | undefined {

@@ -454,6 +454,7 @@ export class Session {
  * is ready to replace another task. It is also the case when a container has started, because the managers then publish
  * its DNS records.
  */
-function isReportAwaitedByManagers({ state, isStarted }: TaskReport): boolean {
+function isReportAwaitedByManagers({ state, isStarted, isInterrupted }: TaskReport): boolean {
+  if (isInterrupted === true) return true; // The task must leave the load balancers.
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;
 }

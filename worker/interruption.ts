@@ -1,0 +1,56 @@
+import type { MonotonicTime } from "../base/clock.ts";
+import { classifyMount } from "../model/service/mount-kind.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
+import { restartBlockers } from "../model/task/local-restart.ts";
+
+/*
+ * If the host or the engine has stopped a container, the task has not exited: it is interrupted. The node resumes the
+ * task by starting the same container again, which uses neither an attempt nor the delay of the restart policy.
+ */
+
+export const interruptedError = "the container was stopped by a reboot or a restart of Docker Engine";
+
+export type ResumeDecision =
+  | { readonly do: "resume" | "fail" }
+  | { readonly do: "wait"; readonly restartRefusal?: string };
+
+/**
+ * Decides what happens to an interrupted task that should run. The leader is "pending" until it has sent the current
+ * assignments, or until the search for it has taken too long.
+ */
+export function decideResume(item: TaskItem, leader: "present" | "pending" | "absent"): ResumeDecision {
+  const { localRestart, spec } = item;
+  if (localRestart === undefined || spec.RestartPolicy?.Condition === "none") return { do: "fail" };
+  if (leader === "pending") return { do: "wait" };
+  // A failover, a move and a hold change the desired state, so only a replacement remains to be ruled out. A 0.3
+  // leader does not send `isReplaced`.
+  const { blockedBy, isReplaced = mayShareData(item) } = localRestart;
+  if (leader === "present") return { do: isReplaced ? "fail" : "resume" };
+  return blockedBy === undefined
+    ? { do: "resume" }
+    : { do: "wait", restartRefusal: restartBlockers[blockedBy] ?? blockedBy };
+}
+
+/** Whether a replacement on another node could write to the same files. */
+export function mayShareData({ localRestart: { blockedBy } = {}, spec }: TaskItem): boolean {
+  if (blockedBy === undefined || blockedBy === "fenced") return false;
+  const { Mounts = [] } = spec.ContainerSpec;
+  return blockedBy === "externalData" || Mounts.some((mount) => classifyMount(mount) === "external-data");
+}
+
+/** The worker's last run of a resumed container's health check. */
+export interface HealthProbe {
+  readonly at: MonotonicTime;
+  readonly hasPassed: boolean;
+}
+
+const probeDelayMs = { first: 250, max: 5_000 } as const;
+
+/**
+ * The engine runs the first health check only after a full interval, which is 30 seconds by default. The worker runs
+ * the same check earlier, and less often the longer the application takes to start.
+ */
+export function getProbeTime(resumedAt: MonotonicTime, last: HealthProbe | undefined): MonotonicTime {
+  const at = last?.at ?? resumedAt;
+  return at + Math.min(probeDelayMs.first + Math.max(0, at - resumedAt) / 8, probeDelayMs.max);
+}
