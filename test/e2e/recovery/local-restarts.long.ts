@@ -68,7 +68,7 @@ test("serves a container that an operator starts", async () => {
 
 test("keeps the restarted containers when the manager returns", async () => {
   await lab.start("m1");
-  await untilStarts("secret");
+  await untilStarts("secret", 3);
   for (const name of ["web", "db", "sick"] as const) await untilStarts(name, 3);
   await untilStarts("standby", 2);
   expect(await docker("m1", "service", "ps", "db", "--format", "{{.CurrentState}}")).toMatch(/^Running[^\n]*$/);
