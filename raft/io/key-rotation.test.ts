@@ -186,6 +186,7 @@ test("loses no data after a crash at any step of a key rotation", async () => {
     expect(member.recorder.values, `crash after ${steps} steps`).toEqual(values);
     await restartMember({ encryptionKey: [second, first][steps % 2] ?? first });
     expect(member.recorder.values, `crash after ${steps} steps, one key`).toEqual(values);
+    await member.stop();
   }
   expect(steps).toBeGreaterThan(15);
 });

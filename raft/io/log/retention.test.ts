@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Entry } from "../../core/types.ts";
-import { bytes, eventually, TestCluster, until } from "../../test/cluster.ts";
+import { bytes, eventually, TestCluster, type TestMember, until } from "../../test/cluster.ts";
 import { TcpProxy } from "../../test/tcp-proxy.ts";
 import { getCompactionIndex } from "./retention.ts";
 
@@ -47,6 +47,12 @@ test.each([
  * the send queue, and bring the follower up to date as soon as it reconnects.
  */
 const large = Buffer.alloc(100_000, "x");
+const snapshotEntries = 20;
+
+/** Waits until no further snapshot is due. A follower that reconnects earlier could be sent two snapshots. */
+function waitForLastSnapshot(leader: TestMember, getSnapshotIndex: () => number): Promise<void> {
+  return until(leader.running, ({ commitIndex }) => commitIndex - getSnapshotIndex() < snapshotEntries);
+}
 
 /**
  * Disconnects member 3 until it is 60 entries behind. Returns the number of snapshots that the member restored to catch
@@ -67,7 +73,7 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
   };
   try {
     // With this election timeout, the follower is considered reachable for the whole test.
-    const all = { snapshotEntries: 20, keepEntries: 5, tickMs: 50, electionTicks: 600, ...options };
+    const all = { snapshotEntries, keepEntries: 5, tickMs: 50, electionTicks: 600, ...options };
     const leader = await cluster.bootstrap({ ...all, log });
     await cluster.join(all);
     const slow = await cluster.join(all);
@@ -76,7 +82,7 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
     // Messages stay queued until a reconnect attempt fails. Only then does the leader consider them lost.
     await eventually(() => losses >= 2, "the reconnect attempt to fail");
     for (let at = 0; at < 60; at += 1) await leader.running.propose(large);
-    await eventually(() => snapshotIndex >= 40, "snapshots to be taken");
+    await waitForLastSnapshot(leader, () => snapshotIndex);
     proxies[2]?.cut();
     proxies[2]?.thaw();
     await eventually(() => slow.recorder.values.length === 60, "the follower to catch up");
@@ -99,14 +105,14 @@ test("sends a snapshot to a follower whose missing entries exceed keepBytes", as
 test("does not keep entries for an unreachable member", async () => {
   const cluster = await TestCluster.create();
   try {
-    const options = { snapshotEntries: 20, keepEntries: 5, keepBytes: 1_000_000 };
+    const options = { snapshotEntries, keepEntries: 5, keepBytes: 1_000_000 };
     const leader = await cluster.bootstrap(options);
     await cluster.join(options);
     const offlineMember = await cluster.join(options);
     await offlineMember.stop();
     await until(leader.running, ({ members }) => members.some(({ id, reachable }) => id === 3 && reachable === false));
     for (let at = 0; at < 60; at += 1) await leader.running.propose(bytes(String(at)));
-    await eventually(() => leader.lastSnapshot >= 40, "snapshots to be taken");
+    await waitForLastSnapshot(leader, () => leader.lastSnapshot);
     await offlineMember.start(options);
     await eventually(() => offlineMember.recorder.values.length === 60, "the member to catch up");
     expect(offlineMember.recorder.restores).toBe(1);
