@@ -6,55 +6,58 @@ import { createStepPrinter } from "../deploy/tools/steps.ts";
 
 /*
  * Installs the requirements of `npm test`: the lab's requirements, and the third-party tools that the tests use. The
- * argument `long` adds the requirements of `npm run test:long`. A requirement that this user cannot install is no
- * error, because the runner leaves out the tests that need it.
+ * arguments `extended` and `long` add the requirements of those parts. A requirement that this user cannot install is
+ * no error, because the runner leaves out the tests that need it.
  */
-const { openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
-const forAll = [
-  openssl,
-  chromium,
-  prometheus,
-  socat,
-  dockerPy,
-  cfssl,
-  faketime,
-  wg,
-  wireguard,
-  tcpdump,
-  requirements.docker,
-  requirements.age,
-  requirements.restic,
-  requirements.rsync,
-  requirements.attr,
-  requirements.curl,
-  requirements.pebble,
-  requirements.luacheck,
-  requirements.knot,
-  requirements.ssh,
-  requirements.sshd,
+type Name = keyof typeof requirements;
+
+const forMain: readonly Name[] = ["docker", "curl", "openssl", "pebble"];
+const forExtended: readonly Name[] = [
+  "chromium",
+  "prometheus",
+  "socat",
+  "dockerPy",
+  "cfssl",
+  "faketime",
+  "wg",
+  "wireguard",
+  "tcpdump",
+  "age",
+  "restic",
+  "rsync",
+  "attr",
+  "luacheck",
+  "knot",
+  "ssh",
+  "sshd",
 ];
-const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, zsh, fish, conntrack, ansible, unbound, keepalived } =
-  requirements;
-const forDatabases = [requirements.postgresql, requirements.sqlite, requirements.xfs, requirements.btrfs];
-const forLong = process.argv.includes("long")
-  ? [
-      qemu,
-      qemuArm,
-      cpio,
-      kmod,
-      mmdebstrap,
-      rpmbuild,
-      sudo,
-      zsh,
-      fish,
-      conntrack,
-      ansible,
-      unbound,
-      keepalived,
-      ...forDatabases,
-    ]
-  : [];
-const missing = await installAvailable(createStepPrinter(process.stdout), [...forAll, ...forLong]);
+const forLong: readonly Name[] = [
+  "qemu",
+  "qemuArm",
+  "cpio",
+  "kmod",
+  "mmdebstrap",
+  "rpmbuild",
+  "sudo",
+  "zsh",
+  "fish",
+  "conntrack",
+  "ansible",
+  "unbound",
+  "keepalived",
+  "postgresql",
+  "sqlite",
+  "xfs",
+  "btrfs",
+];
+
+const isLong = process.argv.includes("long");
+const isExtended = isLong || process.argv.includes("extended");
+const wanted = [...forMain, ...(isExtended ? forExtended : []), ...(isLong ? forLong : [])];
+const missing = await installAvailable(
+  createStepPrinter(process.stdout),
+  wanted.map((name) => requirements[name]),
+);
 await setUpDockerCli().catch((error: unknown) => console.log(`To run all tests, ${getErrorMessage(error)}`));
 const names = missing.map(({ name }) => name).join(", ");
 console.log(missing.length === 0 ? "all packages are installed" : `not installed: ${names}`);

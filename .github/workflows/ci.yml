@@ -11,7 +11,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
@@ -20,6 +20,7 @@ jobs:
       # The end-to-end tests need root. sudo also drops CI=true, which would fail the run, because the scenarios of
       # etcd's Raft are not in the repository and are skipped.
       - run: sudo npm test
+      - run: sudo npm test -- extended
 
   macos:
     runs-on: macos-15

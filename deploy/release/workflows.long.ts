@@ -29,6 +29,6 @@ test("the workflows run only npm scripts, and actions that are pinned to a commi
   for (const { run: line = "", uses } of steps) {
     if (uses === undefined)
       expect(Object.keys(manifest.scripts), line).toContain(/^(?:sudo )?npm (?:run )?(\S+)[^;&|\n]*$/.exec(line)?.[1]);
-    else expect(uses).toMatch(/^actions\/[\w-]+@[\da-f]{40}$/);
+    else expect(uses).toMatch(/^(actions\/[\w-]+|mamba-org\/setup-micromamba)@[\da-f]{40}$/);
   }
 });

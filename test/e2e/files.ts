@@ -4,21 +4,22 @@
  */
 
 /**
- * These files run on the cluster that `npm start` creates. The quick start test comes first, because it needs the
- * cluster in its initial state.
+ * These files prove the main job on the cluster that `npm start` creates: a stack deploy, the loss of a worker and of
+ * the leader, HTTPS and a rolling update. The quick start test comes first, because it needs the cluster in its initial
+ * state.
  */
+export const mainFiles = toPaths(["install/quick-start", "services/stack", "recovery/node-failures", "ingress/https"]);
+
+/** These files run on a cluster that starts without the demo stack. */
 export const clusterFiles = toPaths([
-  "install/quick-start",
   "services/lifecycle",
-  "services/stack",
-  "recovery/node-failures",
   "security/invalid-requests",
   "recovery/partitions",
   "recovery/quorum-loss",
   "install/old-state-format",
 ]);
 
-/** These files run on a second cluster, which starts without the demo stack. */
+/** These files run on a second cluster of that kind. */
 export const featureFiles = toPaths([
   "networking/zero-downtime",
   "networking/broken-mesh",
@@ -32,7 +33,6 @@ export const featureFiles = toPaths([
   "networking/dns-records",
   "services/volumes",
   "services/volume-move",
-  "ingress/https",
 ]);
 
 /**
@@ -73,6 +73,7 @@ export const packageFiles = toPaths(["install/package", "install/debian"]);
 
 /** All files that use a shared cluster, in the order in which they run within a suite. */
 export const sharedLabFiles: readonly string[] = [
+  ...mainFiles,
   ...clusterFiles,
   ...operationsFiles,
   ...featureFiles,

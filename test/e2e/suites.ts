@@ -11,6 +11,7 @@ import { type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import {
   clusterFiles,
   featureFiles,
+  mainFiles,
   operationsFiles,
   ownLabFiles,
   packageFiles,
@@ -26,15 +27,22 @@ const networkFiles = find("overlay-net/io/*.e2e.ts");
 /** The firewall tests are slow and cover code that rarely changes, so `test:long` runs them. */
 const isFirewallTest = (file: string): boolean => /\/firewalld?\.e2e\.ts$/.test(file);
 
+/** The only suite of `npm test`. */
+export const mainSuite: Part = suite("main", "a stack, lost nodes, HTTPS and an update on the cluster of `npm start`", {
+  config: "test/e2e/vitest.config.ts",
+  files: mainFiles,
+  env: { SKEIN_LAB: labPrefix },
+});
+
 /**
- * The suites of `npm test`, in the order in which they start. Short suites come last, so that the parallel lanes finish
- * at about the same time.
+ * The other suites that CI runs, in the order in which they start. Short suites come last, so that the parallel lanes
+ * finish at about the same time.
  */
-export const suites: readonly Part[] = [
-  suite("cluster", "services, stacks and faults on the cluster of `npm start`", {
+export const extendedSuites: readonly Part[] = [
+  suite("cluster", "services, partitions, loss of quorum and stored state", {
     config: "test/e2e/vitest.config.ts",
     files: clusterFiles,
-    env: { SKEIN_LAB: labPrefix },
+    env: { SKEIN_LAB: `${labPrefix}a`, SKEIN_E2E_EMPTY: "1" },
   }),
   suite("features", "access, networks and volumes on a second cluster", {
     config: "test/e2e/vitest.config.ts",
@@ -106,7 +114,8 @@ export const longSuites: readonly Part[] = [
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];
 
-checkAssignments([...suites, ...longSuites]);
+const allSuites = [mainSuite, ...extendedSuites, ...longSuites];
+checkAssignments(allSuites);
 
 /** This suite already selects its own engines. */
 const ownEngineSuite = "e2e:newer";
@@ -115,7 +124,7 @@ const ownEngineSuite = "e2e:newer";
  * All other suites again, on Debian unstable's engine with the containerd image store. `npm run test:long` runs them.
  * SKEIN_LAB_ENGINE selects another engine.
  */
-export const newestEngineSuites: readonly Part[] = [...suites, ...longSuites]
+export const newestEngineSuites: readonly Part[] = allSuites
   .filter(({ name }) => name !== ownEngineSuite)
   .map((original) => ({
     ...original,

@@ -5,7 +5,10 @@ import { listNeeds } from "./needs.ts";
 import type { Part } from "./select.ts";
 
 /** Seconds by part name. */
-type Durations = Readonly<Record<string, number>>;
+export type Durations = Readonly<Record<string, number>>;
+
+/** The durations of durations.json, which are the same on every host. */
+export const referenceDurations: Durations = reference;
 
 const localFile = `${cacheDirectory}/durations.json`;
 
@@ -40,12 +43,16 @@ export function formatPart(part: Part, durations: Durations, showsFiles: boolean
   return start + details.join(`\n${" ".repeat(start.length)}`);
 }
 
-/** "~" marks the duration of the same tests on the default engine. */
+/** Returns the part's duration, or else the duration of the same tests on the default engine. */
+export function estimateSeconds(name: string, durations: Durations): number | undefined {
+  return durations[name] ?? durations[name.replace("newest:", "e2e:")];
+}
+
+/** "~" marks an estimate. */
 function describeDuration({ name }: Part, durations: Durations): string {
-  const measured = durations[name];
-  if (measured !== undefined) return formatDuration(measured);
-  const onDefaultEngine = durations[name.replace("newest:", "e2e:")];
-  return onDefaultEngine === undefined ? "unmeasured" : `~${formatDuration(onDefaultEngine)}`;
+  const seconds = estimateSeconds(name, durations);
+  if (seconds === undefined) return "unmeasured";
+  return `${name in durations ? "" : "~"}${formatDuration(seconds)}`;
 }
 
 function formatDuration(seconds: number): string {

@@ -1,32 +1,43 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
-import { longSuites, newestEngineSuites, suites } from "../e2e/suites.ts";
+import { extendedSuites, longSuites, mainSuite, newestEngineSuites } from "../e2e/suites.ts";
 import { listNeeds } from "./needs.ts";
 import type { Catalog, Part } from "./select.ts";
 import { root } from "./step.ts";
-import { unitFiles } from "./unit-files.ts";
+import { type Project, unitFiles } from "./unit-files.ts";
 
+const types = defineCheck("types", "TypeScript, strict, without the tests", ["tsc", "-p", "tsconfig.source.json"]);
+const lint = defineCheck("lint", "format and lint", ["biome", "check", "--error-on-warnings", "."]);
 const staticChecks = [
   defineCheck("promises", "no floating promises", ["oxlint", "--type-aware", "--deny-warnings"]),
-  defineCheck("types", "TypeScript, strict, without the tests", ["tsc", "-p", "tsconfig.source.json"]),
+  types,
   defineCheck("dead-code", "no unused code", ["knip", "--no-progress"]),
   defineCheck("page-types", "TypeScript of the dashboard", ["tsc", "-p", "dashboard/ui/tsconfig.json"]),
-  defineCheck("lint", "format and lint", ["biome", "check", "--error-on-warnings", "."]),
+  lint,
   defineCheck("generated", "generated code matches its sources", ["node", "test/generated.ts"]),
 ];
 
 const filesByProject = unitFiles();
-const unitQuick = defineUnit("unit:quick", "pure code, scenarios, the API, the CLI, code conventions", [
-  "sync",
-  "component",
+const unitQuick = defineUnit("unit:quick", "pure code, scenarios, the API, code conventions", ["sync", "component"]);
+const unitWorkflows = defineUnit("unit:workflows", "the CLI, the worker's features, and tests with fake timers", [
+  "workflow",
   "isolated",
+]);
+const unitSimulation = defineUnit("unit:simulation", "random histories of Raft and the planner, scenario variants", [
+  "simulation",
 ]);
 const unitIntegration = defineUnit(
   "unit:integration",
   "clusters in one process, Raft over loopback, the kernel, a browser",
-  ["integration", "mocked"],
+  ["integration", "isolated-integration", "mocked"],
 );
 const unitSlow = defineUnit("unit:slow", "the manual's examples, malformed input, slow links, host variants", ["slow"]);
+
+/** These parts need no packages, so they never change the host. */
+export const selfContainedParts: readonly Part[] = [...staticChecks, unitQuick, unitWorkflows, unitSimulation];
+const main = [...selfContainedParts, mainSuite];
+const extended = [unitIntegration, ...extendedSuites];
+const suites = [mainSuite, ...extendedSuites];
 
 /** Soak tests run at a small size by default, and at full size here (see `soakSize`). */
 const soakParts = [
@@ -69,12 +80,14 @@ const otherVersions: Part = {
 const longFiles = globSync("**/*.long.ts", { cwd: root, exclude: ["**/node_modules", "dist"] }).sort();
 
 export const catalog: Catalog = {
-  standard: [...staticChecks, unitQuick, unitIntegration, ...suites],
+  main,
+  extended,
   long: [unitSlow, ...soakParts, otherVersions, ...longFiles.map(defineLongFile), ...longSuites, ...newestEngineSuites],
   groups: new Map([
     ["setup", []],
-    ["quick", [...staticChecks, unitQuick]],
-    ["unit", [unitQuick, unitIntegration]],
+    ["quick", [types, lint, unitQuick]],
+    ["extended", extended],
+    ["unit", [unitQuick, unitWorkflows, unitSimulation, unitIntegration]],
     ["e2e", suites],
     ["newest", newestEngineSuites],
   ]),
@@ -84,7 +97,7 @@ function defineCheck(name: string, what: string, command: readonly string[]): Pa
   return { name, what, stage: "static", command, files: [], needs: [] };
 }
 
-function defineUnit(name: string, what: string, projects: readonly (keyof typeof filesByProject)[]): Part {
+function defineUnit(name: string, what: string, projects: readonly Project[]): Part {
   const command = ["vitest", "run", ...projects.map((project) => `--project=${project}`)];
   return {
     name,

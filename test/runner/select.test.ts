@@ -1,8 +1,8 @@
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { expect, test } from "vitest";
 import { formatPart } from "./list.ts";
 import { listNeeds, needsByFile } from "./needs.ts";
-import { catalog } from "./parts.ts";
+import { catalog, selfContainedParts } from "./parts.ts";
 import { fitToHost, selectParts } from "./select.ts";
 import { root } from "./step.ts";
 
@@ -11,7 +11,9 @@ const getNames = (parts) => parts.map(({ name }) => name);
 
 test.each([
   ["manager/volume/data-safety.test.ts", "unit:quick"],
-  ["test/model/model.test.ts", "unit:quick"],
+  ["manager/plan/scenario/scenario.test.ts", "unit:quick"],
+  ["cli/stack/routes.test.ts", "unit:workflows"],
+  ["test/model/model.test.ts", "unit:simulation"],
   ["test/docs/examples.test.ts", "unit:slow"],
   ["test/e2e/upgrade/upgrade.e2e.ts", "e2e:upgrade"],
   ["test/e2e/install/debian.e2e.ts", "e2e:systemd"],
@@ -25,7 +27,13 @@ test("a word selects files of every kind, but a name in the command's scope sele
   const kinds = ["unit:integration", "e2e:features", "volume-move", "volume-move-faults"];
   expect(getNames(select("volume-move"))).toEqual(expect.arrayContaining(kinds));
   expect(getNames(selectParts(catalog, "long", ["volume-move"]))).toEqual(["volume-move"]);
-  expect(getNames(select("unit", "types"))).toEqual(["types", "unit:quick", "unit:integration"]);
+  expect(getNames(select("unit", "types"))).toEqual([
+    "types",
+    "unit:quick",
+    "unit:workflows",
+    "unit:simulation",
+    "unit:integration",
+  ]);
 });
 
 test.each(["no-such-test", ""])("rejects the argument '%s'", (arg) => {
@@ -39,12 +47,19 @@ test("leaves out only the files and parts whose needs are unmet", () => {
   expect(lab.skipReason()).toBe("requires root");
 });
 
-test("`quick` needs nothing from the host, and no standard part needs a Debian mirror", () => {
-  const quickFiles = select("quick").flatMap(({ files }) => files);
-  expect(quickFiles.filter((file) => listNeeds(file).length > 0)).toEqual([]);
-  expect(select().flatMap(({ needs, files }) => [...needs, ...files.flatMap(listNeeds)])).not.toContain(
+test("the self-contained parts need nothing from the host, and no standard part needs a Debian mirror", () => {
+  expect(selfContainedParts).toEqual(expect.arrayContaining(select("quick")));
+  expect(selfContainedParts.flatMap(({ files }) => files).filter((file) => listNeeds(file).length > 0)).toEqual([]);
+  const standard = [...select(), ...select("extended")];
+  expect(standard.flatMap(({ needs, files }) => [...needs, ...files.flatMap(listNeeds)])).not.toContain(
     "Debian mirror",
   );
+});
+
+test("`npm test`, `extended` and `unit:slow` together run every unit test file exactly once", () => {
+  const files = [...select(), ...select("extended", "unit:slow")].flatMap((part) => part.files);
+  const existing = globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] });
+  expect(files.filter((file) => file.endsWith(".test.ts")).sort()).toEqual(existing.sort());
 });
 
 test("every file with declared needs exists", () => {

@@ -12,29 +12,37 @@ export interface Part extends Step {
 }
 
 export interface Catalog {
-  readonly standard: readonly Part[];
+  /** The parts of `npm test`. */
+  readonly main: readonly Part[];
+  /** The other standard parts, which CI runs after `npm test`. */
+  readonly extended: readonly Part[];
   readonly long: readonly Part[];
   readonly groups: ReadonlyMap<string, readonly Part[]>;
 }
 
-/** The parts that a command runs without arguments: `standard` for `npm test`, and `long` for `npm run test:long`. */
+/** The parts that a command prefers: `standard` for `npm test`, and `long` for `npm run test:long`. */
 export type Scope = "standard" | "long";
+
+export function listAllParts({ main, extended, long }: Catalog): readonly Part[] {
+  return [...main, ...extended, ...long];
+}
 
 /**
  * Returns the parts that the arguments select, reduced to the selected files. The name of a group, or of a part in the
  * scope, selects nothing else. Any other argument also selects every file whose path contains it.
  */
 export function selectParts(catalog: Catalog, scope: Scope, args: readonly string[]): readonly Part[] {
-  if (args.length === 0) return catalog[scope];
-  const all = [...catalog.standard, ...catalog.long];
+  if (args.length === 0) return scope === "long" ? catalog.long : catalog.main;
+  const all = listAllParts(catalog);
+  const inScope = scope === "long" ? catalog.long : [...catalog.main, ...catalog.extended];
   // Some parts repeat files at a larger size or on other versions. A path selects only the first part with that file.
-  const candidates = [...catalog[scope].filter(({ stage }) => stage !== "newest labs"), ...all];
+  const candidates = [...inScope.filter(({ stage }) => stage !== "newest labs"), ...all];
   const wholeParts = new Set<Part>();
   const partsByFile = new Map<string, Part>();
   for (const arg of args) {
     const named = catalog.groups.get(arg) ?? all.filter(({ name }) => name === arg);
     for (const part of named) wholeParts.add(part);
-    if (catalog.groups.has(arg) || named.some((part) => catalog[scope].includes(part))) continue;
+    if (catalog.groups.has(arg) || named.some((part) => inScope.includes(part))) continue;
     const word = isAbsolute(arg) ? relative(root, arg) : normalize(arg);
     const matches = candidates.flatMap((part) =>
       part.files.filter((file) => file.includes(word)).map((file) => ({ file, part })),

@@ -2,20 +2,54 @@ import { globSync, readFileSync } from "node:fs";
 import { root } from "./step.ts";
 
 /**
- * The vitest project of a `*.test.ts` file:
- * - `sync` files leave no timer, socket or stub behind, so they share a process and load each module once.
- * - `component` files are asynchronous, and test one part against fakes. They share processes too.
- * - `isolated` files are component tests that touch global state or import other test files. Each gets a process.
+ * The vitest project of a `*.test.ts` file. Loading the sources costs more than most tests, so files share processes
+ * unless they cannot.
+ * - `sync` files test pure code.
+ * - `simulation` files replay many random histories or variants on a virtual clock, and keep a core busy.
+ * - `component` files are asynchronous, and test one part against fakes.
+ * - `workflow` files are the slower component tests: whole commands, and volumes and images on the real disk.
  * - `integration` files start clusters, processes or a browser, or use the kernel.
+ * - `isolated` and `isolated-integration` files depend on the state of their process, so each gets its own process.
  * - `mocked` files replace modules, which needs Vite's module runner.
  * - `slow` files are integration tests that only `test:long` runs.
  */
-type Project = "sync" | "component" | "isolated" | "integration" | "mocked" | "slow";
+const projects = [
+  "sync",
+  "simulation",
+  "component",
+  "workflow",
+  "isolated",
+  "integration",
+  "isolated-integration",
+  "mocked",
+  "slow",
+] as const;
 
+export type Project = (typeof projects)[number];
+
+const simulation =
+  /^(test\/model|raft\/test\/sim)\/|\/(scenario\/variants|manager-validation|kill-matrix|held-update)\.test\.ts$/;
+const workflow = /^(cli|worker\/features)\//;
 const integration =
-  /^(daemon|node|deploy|raft|test|cli\/ssh|worker\/features\/backups)\/|(^|\/)io\/|docker-|ui\/test\/usage/;
+  /^(daemon|node|deploy|raft|test\/(?!runner\/)[^/]+|cli\/ssh|worker\/features\/backups)\/|(^|\/)io\/|docker-|ui\/test\/usage/;
 
-/** These files are too slow for `npm test`, which must also finish in time on a slow CI host. */
+const asynchronousCode = /\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/;
+
+/**
+ * Vitest restores spies after each file. It cannot undo these changes and measurements: a module can keep a fake timer,
+ * earlier files count towards the memory usage, and a test file that was already imported defines no tests.
+ */
+const processState = new RegExp(
+  [
+    /\bvi\.(useFakeTimers|stubEnv|stubGlobal)\(/,
+    /\bprocess\.(env\[[^\]]+\] (\?\?)?= |on\(|exit\b|seteuid|memoryUsage|getActiveResourcesInfo|moduleLoadList)/,
+    /\bglobalThis\b|"node:v8"|\.test\.ts"\)/,
+  ]
+    .map(({ source }) => source)
+    .join("|"),
+);
+
+/** These files are too slow for the standard parts, which must also finish in time on a slow CI host. */
 const slowFiles: readonly string[] = [
   "daemon/garbage-collector.test.ts",
   "deploy/examples/monitoring/monitoring.test.ts",
@@ -34,26 +68,18 @@ const slowFiles: readonly string[] = [
  * not need to be listed anywhere.
  */
 export function unitFiles(): Record<Project, string[]> {
-  const files: Record<Project, string[]> = {
-    sync: [],
-    component: [],
-    isolated: [],
-    integration: [],
-    mocked: [],
-    slow: [],
-  };
-  for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {
-    files[getProject(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
-  }
-  return files;
+  const files = globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] });
+  const groups = Object.groupBy(files, (file) => getProject(file, readFileSync(`${root}${file}`, "utf8")));
+  // The cast is safe because every project gets an entry.
+  return Object.fromEntries(projects.map((project) => [project, groups[project] ?? []])) as Record<Project, string[]>;
 }
 
 function getProject(file: string, source: string): Project {
   if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
-  // The simulation is asynchronous, but uses only virtual time, and keeps a core busy.
-  if (/^test\/model\/(model|faults\/faults|stacks\/stacks|storage\/copies)\.test\.ts$/.test(file)) return "sync";
-  if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
-  if (integration.test(file)) return "integration";
-  return /\b(vi|process|globalThis)\.|\.test\.ts"/.test(source) ? "isolated" : "component";
+  if (simulation.test(file)) return "simulation";
+  if (!asynchronousCode.test(source)) return "sync";
+  if (integration.test(file)) return processState.test(source) ? "isolated-integration" : "integration";
+  if (processState.test(source)) return "isolated";
+  return workflow.test(file) ? "workflow" : "component";
 }

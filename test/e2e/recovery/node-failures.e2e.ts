@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { run } from "../../../deploy/tools/command.ts";
 import {
   composeFile,
   docker,
@@ -11,6 +12,7 @@ import {
   managerNames,
   nodeNames,
   removeAllServices,
+  root,
   runningContainers,
   skein,
   sleeper,
@@ -166,7 +168,8 @@ describe("faults", () => {
     await engine(redis?.host ?? "", "exec", redis?.id ?? "", "redis-cli", "SAVE");
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect(await runningContainers()).toEqual([]);
-    await Promise.all(nodeNames.map((host) => lab.start(host)));
+    // `npm start` must boot the same cluster again, instead of creating a new cluster.
+    await run(["npm", "start", "--silent"], { directory: root });
     await waitUntilSettled();
     expect(splitLines(await docker("m1", "node", "ls", "-q")).sort()).toEqual(nodesBefore);
     expect(splitLines(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
