@@ -39,7 +39,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./swarm/restore.ts")).restore,
       ),
       reconnect: entry(
-        "Reconnect this node to a manager at a new address",
+        "Reconnect this node after an address has changed",
         async () => (await import("./swarm/reconnect.ts")).reconnect,
       ),
       resume: entry(

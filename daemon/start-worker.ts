@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { mapCapabilityFlags } from "../model/compat/capabilities.ts";
+import { buildMissingAddressLabel } from "../model/node/missing-address.ts";
 import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import type { Logger } from "../node/log.ts";
 import type { StartContainerNetworkKeeper, StartWorker } from "../node/member/worker-handle.ts";
@@ -84,7 +85,9 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       describe: async () => {
         const identity = context.identity();
         const tls = await readTlsDescription(identity.root); // Parse the TLS details first, and build the description afterwards, because the node's key may change during the `await`.
-        return { ...(await describe(identity)), tls };
+        const description = await describe(identity);
+        const addressLabel = buildMissingAddressLabel(context.missingAddresses?.() ?? []);
+        return { ...description, engineLabels: { ...description.engineLabels, ...addressLabel }, tls };
       },
       onAssignments: (assignments) => {
         const self = assignments.get("self");

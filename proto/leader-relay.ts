@@ -1,4 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
+import { routeAddress } from "./local-route.ts";
 
 /*
  * A node that cannot reach the leader connects through a follower. The node opens a mutual TLS connection to the
@@ -29,7 +30,7 @@ export function dialManager(
 ): grpc.Client {
   const { relay } = parseManagerAddress(address);
   return relay === undefined
-    ? new grpc.Client(address, credentials, options)
+    ? new grpc.Client(routeAddress(address, credentials), credentials, options)
     : new grpc.Client(relay, new RelayedCredentials(credentials), options);
 }
 

@@ -11,6 +11,7 @@ import type { LogSearch } from "../../model/logs/search.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
+import type { MissingAddress } from "../../model/node/missing-address.ts";
 import type { Availability } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import type { NodeClient } from "../../model/node/query.ts";
@@ -35,8 +36,8 @@ export interface NodeBackend {
    * BAD_REQUEST.
    */
   restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult>;
-  /** Connects this node to a manager of its swarm at a new address. Throws SkeinError. */
-  reconnect(address: string, signal: AbortSignal): Promise<void>;
+  /** Reconnects this node after its own address or its manager's address has changed. Throws SkeinError. */
+  reconnect(request: ReconnectRequest, signal: AbortSignal): Promise<void>;
   leave(force: boolean, signal: AbortSignal): Promise<void>;
   /**
    * Unlocks and starts a manager after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,
@@ -418,4 +419,11 @@ export interface SwarmEvent {
 export interface ExplainOptions {
   /** If true, assume that every node has the service's volume data. */
   readonly ignoresVolumes?: boolean;
+}
+
+export interface ReconnectRequest {
+  /** The new address of a manager, or empty. */
+  readonly remoteAddress: string;
+  /** This node's new IP addresses or interface names, by flag. */
+  readonly ownAddresses: Readonly<Partial<Record<MissingAddress["flag"], string>>>;
 }

@@ -1,3 +1,4 @@
+import { addresses } from "./addresses/feature.ts";
 import { autoscaling } from "./autoscaling/feature.ts";
 import { backups } from "./backups/feature.ts";
 import type { Feature, ManagerFeature } from "./feature.ts";
@@ -30,6 +31,7 @@ export const features: readonly Feature[] = [
   restarts,
   redundancy,
   stacks,
+  addresses,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

@@ -42,6 +42,8 @@ export interface ManagerOptions {
   readonly listenAddress: string;
   /** A hook for setting socket options that Node.js does not expose. */
   readonly onListening?: (server: Server) => void;
+  /** Whether to start although the host lacks the listen address. Otherwise `start` throws. */
+  readonly waitsForAddress?: boolean;
   /** The "host:port" that other managers connect to. */
   readonly address: string;
   /** The directory of the Raft log. */
@@ -131,6 +133,8 @@ export class Manager {
       credentials: () => trust.credentials,
     });
     const listener = await ManagerListener.open(options.listenAddress, trust, createServerForCaller, {
+      onListening: options.onListening,
+      waitsForAddress: options.waitsForAddress,
       onApiRelay: (socket) => relays.handle(socket),
       onChannel: (socket) =>
         void serveChannelConnection(socket, access, () =>
@@ -139,7 +143,6 @@ export class Manager {
       onLeaderRelay: (socket) => relayToLeader(socket, access, current.manager?.raft.status().leaderAddress),
     });
     try {
-      options.onListening?.(listener.server);
       const raft = await startRaft(buildRaftOptions(options, store));
       const manager = new Manager(options, { store, raft, listener, features });
       current.manager = manager;
@@ -200,6 +203,17 @@ export class Manager {
 
   get options(): ManagerOptions {
     return this.#options;
+  }
+
+  /**
+   * Returns the loopback address of this manager if `address` is one of its addresses, and otherwise `address`. Raft
+   * keeps the previous address until the leader has recorded a change.
+   */
+  route(address: string): string {
+    const { address: advertised, raftId } = this.#options;
+    const isOwn =
+      address === advertised || this.raft.status().members.some((own) => own.id === raftId && own.address === address);
+    return isOwn ? this.#listener.localAddress : address;
   }
 
   /** Returns the leader's components. Throws NotLeaderError, with the leader's address if known. */
@@ -391,6 +405,7 @@ export class Manager {
     const { store, raft } = this;
     this.#leader = new Leader({
       self,
+      address: this.#options.address,
       store,
       features: this.features,
       raft,

@@ -122,7 +122,7 @@ async function requestCertificate(
  */
 export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
   const { certificate } = trust.credentials;
-  const callSettings = { addresses, signal, leaderWaitMs: issueTimeoutMs };
+  const callSettings = { addresses: addresses.map(trust.route), signal, leaderWaitMs: issueTimeoutMs };
   if (isCurrent(new X509Certificate(certificate))) {
     try {
       return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });

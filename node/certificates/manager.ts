@@ -8,6 +8,7 @@ import type { Store } from "../../manager/io/store.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getSigningRoot, getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Role } from "../../model/node/node.ts";
+import type { LocalRoute } from "../../proto/local-route.ts";
 import type { Logger } from "../log.ts";
 import type { RaftIdentity } from "../state/identity.ts";
 import type { IdentityStore } from "../state/identity-store.ts";
@@ -21,6 +22,7 @@ export interface CertificateManagerOptions {
   readonly managers: () => readonly string[];
   /** Returns the other managers' addresses. If there are no other managers, returns this node's address. */
   readonly otherManagers: () => readonly string[];
+  readonly route?: LocalRoute;
   /** Returns the cluster object from the local manager's state. Returns undefined on workers. */
   readonly cluster: () => Cluster | undefined;
   /** Called when a renewal returns a certificate for a different role. That certificate is discarded. */
@@ -44,13 +46,13 @@ export class CertificateManager {
 
   constructor(options: CertificateManagerOptions) {
     this.#options = options;
-    const { identity, otherManagers, clock, random, log, signal } = options;
+    const { identity, clock, random, log, signal } = options;
     const { certificate, key, root } = identity.current;
-    this.trust = new Trust({ certificate, key, root });
+    this.trust = new Trust({ certificate, key, root }, options.route);
     this.renewal = new RenewalScheduler({
       identity: () => identity.current,
       renew: () => this.runExclusive(() => this.#renew()),
-      detectClockSkew: () => detectClockSkew(otherManagers(), signal),
+      detectClockSkew: () => this.#detectClockSkew(),
       clock,
       random,
       log,
@@ -155,6 +157,10 @@ export class CertificateManager {
     return this.#validity;
   }
 
+  #detectClockSkew(): Promise<string | undefined> {
+    return detectClockSkew(this.#options.otherManagers().map(this.trust.route), this.#options.signal);
+  }
+
   async #renew(): Promise<void> {
     if (this.isExpired) await this.#signLocally();
     await this.#renewWithSameRole();
@@ -176,13 +182,13 @@ export class CertificateManager {
    * down until their certificates expired, because they could otherwise never connect to each other again.
    */
   async #signLocally(): Promise<void> {
-    const { identity, otherManagers, log, signal } = this.#options;
+    const { identity, log } = this.#options;
     const cluster = this.#options.cluster();
     const { nodeId, clusterId, role, key, certificate } = identity.current;
     if (cluster === undefined || role !== "manager" || getSigningRoot(cluster).key === "") return;
     // Check the clock first. If the certificate only appears expired because the clock is wrong, signing a new
     // certificate would hide the real problem.
-    const clockSkew = await detectClockSkew(otherManagers(), signal);
+    const clockSkew = await this.#detectClockSkew();
     if (clockSkew !== undefined) throw new Error(clockSkew);
     const { signOwnCertificate } = await import("./self-signing.ts");
     const subject = { nodeId, clusterId, role };

@@ -2,10 +2,24 @@ import { createSocket } from "node:dgram";
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { canonicalAddress, type IpFamily, isHostAddress, isIpv6, parseIpv6Groups } from "../../base/ip/address.ts";
+import { listInterfaces } from "../../overlay-net/io/kernel/interfaces.ts";
 
 export interface InterfaceAddress {
   readonly name: string;
   readonly address: string;
+  /** Whether the address is a temporary or deprecated IPv6 address. */
+  readonly isExpiring?: boolean;
+}
+
+/** Like `listInterfaceAddresses`, but includes expiring addresses, and does not block the event loop. */
+export async function listHostAddresses(): Promise<readonly InterfaceAddress[]> {
+  const interfaces = await listInterfaces();
+  const expiringAddresses = readExpiringAddresses();
+  return Object.entries(interfaces).flatMap(([name, addresses = []]) =>
+    addresses
+      .filter(({ address }) => isHostAddress(address))
+      .map(({ address }) => ({ name, address, isExpiring: expiringAddresses.has(address) })),
+  );
 }
 
 /** Returns the addresses at which other nodes might be able to reach this host. */

@@ -72,6 +72,11 @@ export function isLocalAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((all = []) => all.some((entry) => entry.address === address));
 }
 
+/** Other nodes cannot reach the addresses of loopback, of container bridges, or of Skein's own interfaces. */
+export function isInternalInterface(name: string): boolean {
+  return /^(lo$|skein|docker|br-|veth|mesh|cni|virbr)/.test(name);
+}
+
 /** Adds the default port if the address has none. */
 export function withDefaultPort(address: string): string {
   const { host, port = defaultPort } = splitHostPort(address);
@@ -127,8 +132,7 @@ function preferFamily(family: IpFamily, all: readonly InterfaceAddress[]): reado
 /** Returns the source address for packets to `peer`. Without a peer, returns this host's only address. */
 async function detectLocalAddress(peer: string | undefined, family: IpFamily): Promise<string> {
   if (peer !== undefined) return findAddressForPeer(peer, family);
-  // Skips container bridges, because their addresses are short-lived and unreachable from other nodes.
-  const found = listInterfaceAddresses().filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
+  const found = listInterfaceAddresses().filter(({ name }) => !isInternalInterface(name));
   const candidates = preferFamily(family, found);
   const [only] = candidates;
   if (candidates.length === 1 && only !== undefined) return only.address;

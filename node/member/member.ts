@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { CommitListener, ForwardedRequest, ForwardedResponse } from "../../manager/api/backend.ts";
-import type { Manager } from "../../manager/io/manager.ts";
+import type { Manager, ManagerOptions } from "../../manager/io/manager.ts";
 import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
 import { connectChannelSocket } from "../../manager/io/rpc/channel-socket.ts";
@@ -14,12 +14,16 @@ import { Autolock } from "../autolock/reconciler.ts";
 import { maintainSessionCertificate } from "../autolock/session-certificate.ts";
 import type { IssuedIdentity } from "../certificates/enroll.ts";
 import { CertificateManager } from "../certificates/manager.ts";
+import type { Addresses } from "../host/address.ts";
+import { type InterfaceAddress, listHostAddresses } from "../host/address-source.ts";
 import { clampControlPlaneMss } from "../host/mss-clamp.ts";
 import type { Logger } from "../log.ts";
 import { type DiskLock, getStatePaths, hasRaftLog, type Identity } from "../state/identity.ts";
 import { IdentityStore } from "../state/identity-store.ts";
 import { newRaftIdentity, withNewRaftKey } from "../state/raft-identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
+import { toAddressFields } from "../swarm/start-member.ts";
+import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
 import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
@@ -37,6 +41,10 @@ export interface MemberOptions {
   /** Called after this node's manager has applied a Raft entry. */
   readonly onCommit?: CommitListener;
   readonly memory: MemoryCredentials;
+  /** The values of skeind's address flags. */
+  readonly defaults?: { readonly advertise: string };
+  /** Lets tests replace the host's addresses. */
+  readonly listHostAddresses?: () => Promise<readonly InterfaceAddress[]>;
 }
 
 /** The timeout is long enough to cover a leader election, which takes a second or two. */
@@ -49,6 +57,7 @@ const leaderTimeoutMs = 15_000;
 export class Member {
   readonly certificates: CertificateManager;
   readonly attachments: AttachmentClient;
+  readonly addresses: AddressMonitor;
   readonly #options: MemberOptions;
   readonly #identity: IdentityStore;
   readonly #roles: RoleReconciler;
@@ -72,6 +81,7 @@ export class Member {
       identity: this.#identity,
       managers: () => this.managerAddresses(),
       otherManagers: () => this.#otherManagers(),
+      route: (address) => this.#manager?.route(address) ?? address,
       cluster: () => this.#manager?.store.state.cluster(),
       onRoleChanged: (role) => this.#roles.reconcile(role),
       clock,
@@ -87,6 +97,15 @@ export class Member {
       promote: (issued) => this.#promote(issued),
       demote: (issued) => this.#demote(issued),
       onFatal: (error) => this.#failUnlessStopped(error),
+      log,
+      signal,
+    });
+    this.addresses = new AddressMonitor({
+      identity: this.#identity,
+      listHostAddresses: options.listHostAddresses ?? listHostAddresses,
+      preferred: options.defaults?.advertise ?? "",
+      isOnlyNode: () => this.#isOnlyNode(),
+      moveTo: (addresses) => this.certificates.runExclusive(() => this.#moveTo(addresses)),
       log,
       signal,
     });
@@ -124,11 +143,14 @@ export class Member {
   async run(): Promise<void> {
     if (this.identity.role === "manager" && this.#manager === undefined) {
       await this.#replaceRaftIdIfLogMissing();
-      await this.startManager({ bootstrap: false });
+      await this.startManager({ bootstrap: false, waitsForAddress: true });
     }
+    // Check before the worker starts, so that a single server's tasks start on its new address.
+    await this.addresses.check();
     await this.#startWorker();
     if (this.#manager !== undefined) this.#autolock.follow(this.#manager.store);
     this.#roles.reconcile();
+    this.#runInBackground("check the addresses", () => this.addresses.run());
     this.#runInBackground("renew the certificate", () => this.certificates.renewal.run());
     this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
   }
@@ -139,6 +161,7 @@ export class Member {
    */
   async stop({ handOver = false } = {}): Promise<void> {
     this.#stopped.abort(new Error("the node is shutting down"));
+    await this.addresses.idle();
     const worker = this.#worker;
     // Stop the worker before transferring leadership, so that the current leader and the next leader both treat this
     // node as restarting.
@@ -155,6 +178,7 @@ export class Member {
   /** Permanently stops and removes this node's containers. After this call, the node no longer changes its role. */
   async removeContainers(): Promise<void> {
     this.#stopped.abort(new Error("the node is leaving the swarm"));
+    await this.addresses.idle();
     await this.#roles.idle();
     await this.#autolock.stop();
     await this.#worker?.leave();
@@ -162,7 +186,10 @@ export class Member {
   }
 
   /** Starts the manager. If `bootstrap` is set, the manager becomes the only member of a new cluster. */
-  async startManager({ bootstrap }: { readonly bootstrap: boolean }): Promise<Manager> {
+  async startManager({
+    bootstrap,
+    waitsForAddress = false,
+  }: Pick<ManagerOptions, "bootstrap" | "waitsForAddress">): Promise<Manager> {
     const { clock, random, log, handle, onFatal, onCommit, stateDir } = this.#options;
     const { nodeId, clusterId, advertiseAddress, listenAddress, raft } = this.identity;
     if (raft === undefined) throw new Error("the manager's identity has no Raft ID");
@@ -177,6 +204,7 @@ export class Member {
       olderRaftKeys: (raft.olderKeys ?? []).map((key) => Buffer.from(key, "base64")),
       unlockKeys: () => this.identity.lock?.unlockKeys ?? [],
       listenAddress,
+      waitsForAddress,
       onListening: (server) => clampControlPlaneMss(server, advertiseAddress),
       address: advertiseAddress,
       directory: getStatePaths(stateDir).raft,
@@ -284,6 +312,43 @@ export class Member {
     await this.#autolock.waitUntilLocked(unlockKey, signal);
   }
 
+  async #isOnlyNode(): Promise<boolean> {
+    const manager = this.#manager;
+    if (manager?.raft.status().members.length !== 1) return false;
+    // The state is complete only after the manager has elected itself. The next check retries after a failure.
+    const access = await manager.access(this.#stopped.signal).catch(() => undefined);
+    return access?.kind === "leader" && manager.store.state.count("node") === 1;
+  }
+
+  /** Restarts the running components with new addresses. Containers keep running. */
+  async #moveTo(addresses: Addresses): Promise<void> {
+    this.#stopped.signal.throwIfAborted();
+    await this.#identity.update((identity) => ({
+      ...identity,
+      ...toAddressFields(addresses),
+      managers: identity.managers.map((known) => (known === identity.advertiseAddress ? addresses.advertise : known)),
+    }));
+    try {
+      await this.#autolock.stop();
+      const worker = this.#worker;
+      this.#worker = undefined;
+      await worker?.stop();
+      if (this.#manager !== undefined) {
+        await this.#manager.transferLeadership();
+        await this.#stopManager();
+        await this.startManager({ bootstrap: false, waitsForAddress: true });
+      }
+      if (worker === undefined) return;
+      await this.#startWorker();
+      if (this.#manager !== undefined) this.#autolock.follow(this.#manager.store);
+      this.#roles.reconcile();
+    } catch (error) {
+      // The new addresses are on disk, so the restarted process uses them.
+      this.#failUnlessStopped(error);
+      throw error;
+    }
+  }
+
   async #promote(issued: IssuedIdentity): Promise<void> {
     await this.#stopManager();
     await this.#removeRaftLog();
@@ -354,10 +419,11 @@ export class Member {
     this.#workerStorage = storage;
     this.#worker = await startWorker({
       identity: () => this.identity,
+      missingAddresses: () => this.addresses.missing,
       managers: () => this.managerAddresses(),
       leader: this.#manager?.raft.status().leaderAddress ?? this.#initialLeader,
       credentials: () => this.trust.channel(),
-      connectChannel: (address) => connectChannelSocket(address, this.trust.credentials),
+      connectChannel: (address) => connectChannelSocket(this.trust.route(address), this.trust.credentials),
       onDesiredRole: (role) => this.#roles.reconcile(role),
       onRoots: (trust) => this.certificates.renewal.setTrustedRoots(trust),
       onCertificateRejected: () => this.certificates.renewal.onCertificateRejected(),

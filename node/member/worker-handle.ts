@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type * as grpc from "@grpc/grpc-js";
 import type { NodeId } from "../../base/id.ts";
+import type { MissingAddress } from "../../model/node/missing-address.ts";
 import type { Role } from "../../model/node/node.ts";
 import type { TrustItem } from "../../model/task/assignment.ts";
 import type { Worker } from "../../worker/io/worker.ts";
@@ -9,6 +10,8 @@ import type { PublicIdentity } from "../state/identity.ts";
 /** The callbacks and values that the node provides to its worker. */
 interface WorkerContext {
   readonly identity: () => PublicIdentity;
+  /** Absent while the local manager is locked. */
+  readonly missingAddresses?: () => readonly MissingAddress[];
   /** Addresses of managers to try. */
   readonly managers: () => readonly string[];
   /** The address of the last known leader. A node that has just joined the swarm knows this address from the join. */

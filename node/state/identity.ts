@@ -38,12 +38,20 @@ export interface Identity {
   readonly advertiseAddress: string;
   readonly listenAddress: string;
   readonly dataPathAddress: string;
+  /** The origin of each of these IP addresses that the host has or had. An address of a NAT gateway has no origin. */
+  readonly addressOrigins?: Readonly<Record<string, AddressOrigin>>;
   /** The last known manager addresses. */
   readonly managers: readonly string[];
   /** Only set on managers. */
   readonly raft?: RaftIdentity;
   /** Set on a manager once autolock has been enabled, and kept even if autolock is disabled again. */
   readonly lock?: DiskLock;
+}
+
+export interface AddressOrigin {
+  readonly interface: string;
+  /** Whether no other interface had an address of the same IP family, apart from the interfaces of containers. */
+  readonly isOnlyInterface: boolean;
 }
 
 /** The autolock state of a manager's disk. */

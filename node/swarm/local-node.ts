@@ -13,6 +13,7 @@ import type {
   JoinRequest,
   NodeBackend,
   PresumedLeader,
+  ReconnectRequest,
   RestoreRequest,
   SwarmState,
 } from "../../manager/api/backend.ts";
@@ -184,7 +185,7 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind === "member") {
       const { identity, trust } = membership.member;
       const reason = identity.role === "worker" ? "worker" : "starting";
-      const managers = membership.member.managerAddresses();
+      const managers = membership.member.managerAddresses().map(trust.route);
       return { nodeId: identity.nodeId, reason, managers, credentials: trust.credentials };
     }
     if (membership.kind !== "locked") return undefined;
@@ -234,12 +235,13 @@ export class SwarmNode implements NodeBackend {
     return preparedRestore.result;
   }
 
-  async reconnect(address: string, signal: AbortSignal): Promise<void> {
+  async reconnect({ remoteAddress, ownAddresses }: ReconnectRequest, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
     const membership = this.#membership;
     if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
     if (membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
-    await reconnect(membership.member, withDefaultPort(address), signal);
+    if (Object.keys(ownAddresses).length > 0) await membership.member.addresses.change(ownAddresses);
+    if (remoteAddress !== "") await reconnect(membership.member, withDefaultPort(remoteAddress), signal);
   }
 
   async leave(force: boolean, signal: AbortSignal): Promise<void> {

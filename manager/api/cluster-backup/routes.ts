@@ -48,14 +48,22 @@ async function restore({ node }: LocalContext, { upload, query, headers, signal 
   return json(200, await node.restore({ ...settings, ...(await openBackup(upload, keys)) }, signal));
 }
 
-const reconnectBody = objectSchema<{ readonly RemoteAddr: string }>(
-  { RemoteAddr: text },
-  { defaults: { RemoteAddr: "" } },
+const reconnectBody = objectSchema<
+  Readonly<Record<"RemoteAddr" | "AdvertiseAddr" | "ListenAddr" | "DataPathAddr", string>>
+>(
+  { RemoteAddr: text, AdvertiseAddr: text, ListenAddr: text, DataPathAddr: text },
+  { defaults: { RemoteAddr: "", AdvertiseAddr: "", ListenAddr: "", DataPathAddr: "" } },
 );
 
 async function reconnect({ node }: LocalContext, call: Call): Promise<ApiResponse> {
-  const address = readDocument(reconnectBody, readJson(call)).RemoteAddr.trim();
-  if (address === "") throw badRequest("RemoteAddr is required: specify a manager's address, such as 192.0.2.10:2377");
-  await withTimeout(times.requestMs, call.signal, (signal) => node.reconnect(address, signal));
+  const { RemoteAddr, AdvertiseAddr, ListenAddr, DataPathAddr } = readDocument(reconnectBody, readJson(call));
+  const byFlag = { "advertise-addr": AdvertiseAddr, "listen-addr": ListenAddr, "data-path-addr": DataPathAddr };
+  const given = Object.entries(byFlag).filter(([, address]) => address !== "");
+  const request = { remoteAddress: RemoteAddr.trim(), ownAddresses: Object.fromEntries(given) };
+  if (request.remoteAddress === "" && given.length === 0)
+    throw badRequest(
+      "RemoteAddr is required: specify a manager's address, such as 192.0.2.10:2377, or this node's new address in AdvertiseAddr",
+    );
+  await withTimeout(times.requestMs, call.signal, (signal) => node.reconnect(request, signal));
   return empty(200);
 }

@@ -47,6 +47,7 @@ class TestLeader {
   #index = 0;
 
   readonly leading = new Leader({
+    address: "127.0.0.1:2377",
     features: managerFeatures,
     self: asId("m1"),
     store: this.store,

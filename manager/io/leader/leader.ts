@@ -10,6 +10,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getHost } from "../../../model/network/host-port.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -59,6 +60,8 @@ import { NoOpUpdateTracker } from "./repeated-updates.ts";
 
 export interface LeaderOptions {
   readonly self: NodeId;
+  /** This manager's advertised "host:port". */
+  readonly address: string;
   readonly store: Store;
   readonly features: readonly ManagerFeature[];
   readonly raft: RaftNode;
@@ -145,7 +148,7 @@ export class Leader implements ManagerBackend {
       isCaughtUp: () => this.#isServing,
       recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
       observe: (observation: Observation) =>
-        loop.observe(observation).then(() => {
+        loop.observe(this.#withAdvertisedAddress(observation)).then(() => {
           if (observation.kind === "nodeStatus") this.#controllers?.onSessionChange(observation.nodeId);
         }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
@@ -351,6 +354,13 @@ export class Leader implements ManagerBackend {
     return { index: state.index, chunks: captureSnapshot(state) };
   }
 
+  /** The leader's own worker connects over loopback, which is of no use as the node's address. */
+  #withAdvertisedAddress(observation: Observation): Observation {
+    const { self, address } = this.#options;
+    const isOwn = observation.kind === "nodeStatus" && observation.nodeId === self && observation.address !== undefined;
+    return isOwn ? { ...observation, address: getHost(address) } : observation;
+  }
+
   #onCommit(changes: readonly CommittedChange[]): void {
     const nodes = changes.filter(({ change }) => change.table === "node");
     const affectsManagers = nodes.some(affectsManager);
@@ -454,14 +464,14 @@ export class Leader implements ManagerBackend {
   }
 
   async #reconcileMembers(): Promise<void> {
-    const { self, store, raft, clock } = this.#options;
+    const { self, address, store, raft, clock } = this.#options;
     for (let steps = 0; steps < 16 && !this.#shutdown.signal.aborted; steps += 1) {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
       this.#startServing();
       const nodes = [...store.state.nodes()];
       const expiredIds = this.#unknownMembers.findExpired({ nodes, members }, this.joiningRaftIds, clock.monotonic());
-      const action = getNextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
+      const action = getNextMembershipAction({ self, raftId, address, nodes, members, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
       await this.#applyMembershipAction(action);
@@ -505,6 +515,12 @@ export class Leader implements ManagerBackend {
         lost: action.lost,
       } as const;
       await this.submit({ ...takeOverCommand, by: "an admin of that node" }, signal);
+      return;
+    }
+    if (action.kind === "changeAddress") {
+      const { raftId, address } = action;
+      await raft.updateMember({ id: raftId, address }, { signal });
+      await this.submit({ kind: "setManager", nodeId: self, manager: { raftId, address } }, signal);
       return;
     }
     if (action.kind === "handOver") return await raft.transferLeadership(undefined, { signal });

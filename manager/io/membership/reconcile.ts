@@ -11,6 +11,8 @@ export type MembershipAction =
    * updated, because it still contains this manager's previous Raft ID and the managers that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
+  /** The leader has a new address. Any other manager sends its new address in its join request. */
+  | { readonly kind: "changeAddress"; readonly raftId: number; readonly address: string }
   /** Demotes a manager: removes it from Raft, and then updates the stored node. */
   | { readonly kind: "demote"; readonly nodeId: NodeId; readonly raftId: number }
   /** The leader itself is being demoted, so it must transfer leadership first. */
@@ -27,6 +29,8 @@ export interface MembershipState {
   readonly self: NodeId;
   /** The Raft id of this leader. */
   readonly raftId: number;
+  /** The advertised address of this leader. If omitted, the stored address is not checked. */
+  readonly address?: string;
   readonly nodes: Iterable<Node>;
   readonly members: RaftStatus["members"];
   /** The Raft IDs of members that have no node in the cluster state and are no longer joining. */
@@ -38,13 +42,14 @@ export interface MembershipState {
  * each step changes the quorum that the next step needs. A member is not removed if that would cause loss of quorum.
  */
 export function getNextMembershipAction(state: MembershipState): MembershipAction | undefined {
-  const { self, raftId, members, forgotten } = state;
+  const { self, raftId, address, members, forgotten } = state;
   const nodes = [...state.nodes];
   const managers = nodes.filter((node) => node.manager !== undefined);
   const canRemove = (id: number): boolean => keepsQuorum(getVoters(state), new Set([id]));
   const isMember = (id: number | undefined): boolean => members.some((member) => member.id === id);
   const ownMember = members.find((member) => member.id === raftId);
-  const registeredRaftId = managers.find((node) => node.id === self)?.manager?.raftId;
+  const registered = managers.find((node) => node.id === self)?.manager;
+  const registeredRaftId = registered?.raftId;
   if (
     ownMember !== undefined &&
     registeredRaftId !== undefined &&
@@ -54,6 +59,8 @@ export function getNextMembershipAction(state: MembershipState): MembershipActio
     const lostManagers = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
     return { kind: "takeOver", manager: ownMember, lost: lostManagers.map(({ id }) => id) };
   }
+  if (address !== undefined && registered?.raftId === raftId && registered.address !== address)
+    return { kind: "changeAddress", raftId, address };
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;
     if (!isMember(manager.raftId)) return { kind: "clearRow", nodeId: id };

@@ -1,8 +1,11 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import tls, { type TLSSocket } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { enableWindowScaling } from "../../../base/io/http2-window.ts";
 import { limits } from "../../../base/limit.ts";
+import { joinHostPort, splitHostPort } from "../../../model/network/host-port.ts";
 import type { Role } from "../../../model/node/node.ts";
 import { relayServerName } from "../../../proto/leader-relay.ts";
 import { parseWorkerIdentity } from "../../ca/identity.ts";
@@ -34,9 +37,19 @@ export const serverOptions = {
 
 const handshakeTimeoutMs = 30_000;
 const maxLeaderRelays = 1_024;
+const listenRetryMs = 1_000;
+/** A socket that listens on "::" also accepts IPv4, and loopback has this address even on an IPv6-only host. */
+const loopbackHost = "127.0.0.1";
 
 /** The handlers for connections that do not carry gRPC. */
 type SocketHandlers = Partial<Record<"onApiRelay" | "onChannel" | "onLeaderRelay", (socket: TLSSocket) => void>>;
+
+interface ListenOptions extends SocketHandlers {
+  /** A hook for setting socket options that Node.js does not expose. */
+  readonly onListening?: ((server: tls.Server) => void) | undefined;
+  /** Whether to start although the host lacks the listen address, and to listen there once the address appears. */
+  readonly waitsForAddress?: boolean | undefined;
+}
 
 /**
  * Listens on the port where managers serve other nodes. gRPC has a single message size limit per server, so each kind
@@ -53,13 +66,17 @@ export class ManagerListener {
    */
   readonly #relays = new Set<TLSSocket>();
   readonly #leaderRelays = new Set<TLSSocket>();
+  /** Accepts this node's own connections if the listen address does not include loopback. */
+  readonly #loopback = createTcpServer((socket) => this.#server.emit("connection", socket));
+  #localAddress = "";
+  #retryTimer: NodeJS.Timeout | undefined;
 
   /** Throws SkeinError UNKNOWN if it cannot listen on the address. */
   static async open(
     address: string,
     trust: Trust,
     createServer: (kind: CallerKind) => grpc.Server,
-    handlers: SocketHandlers = {},
+    options: ListenOptions = {},
   ): Promise<ManagerListener> {
     enableWindowScaling();
     const servers = {
@@ -67,19 +84,13 @@ export class ManagerListener {
       worker: createServer("worker"),
       anonymous: createServer("anonymous"),
     };
-    const listener = new ManagerListener(trust, servers, handlers);
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const at = address.lastIndexOf(":");
-    const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ""), Number(address.slice(at + 1))];
-    listener.#server.once("error", reject);
-    listener.#server.listen({ host, port }, resolve);
+    const listener = new ManagerListener(trust, servers, options);
     try {
-      await promise;
+      await listener.#listen(address, options);
       return listener;
     } catch (error) {
       listener.close();
-      const cause = error instanceof Error ? error.message : String(error);
-      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${cause}` }, error);
+      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${getErrorMessage(error)}` }, error);
     }
   }
 
@@ -126,7 +137,36 @@ export class ManagerListener {
     return this.#server;
   }
 
+  /** The loopback address at which this node reaches the listener. */
+  get localAddress(): string {
+    return this.#localAddress;
+  }
+
+  async #listen(address: string, { onListening, waitsForAddress }: ListenOptions): Promise<void> {
+    const { host, port = 0 } = splitHostPort(address);
+    const server = this.#server;
+    try {
+      await once(server.listen({ host, port }), "listening");
+      onListening?.(server);
+    } catch (error) {
+      const isAddressMissing = error instanceof Error && "code" in error && error.code === "EADDRNOTAVAIL";
+      if (!isAddressMissing || waitsForAddress !== true) throw error;
+      // Ignore further failures. The node reports its missing address.
+      server.on("error", () => undefined).once("listening", () => onListening?.(server));
+      this.#retryTimer = setInterval(() => {
+        if (server.listening) clearInterval(this.#retryTimer);
+        else server.listen({ host, port });
+      }, listenRetryMs);
+    }
+    const includesLoopback = ["0.0.0.0", "::", loopbackHost].includes(host);
+    if (!includesLoopback) await once(this.#loopback.listen({ host: loopbackHost, port: 0 }), "listening");
+    const bound = (includesLoopback ? server : this.#loopback).address() as AddressInfo; // The cast is safe for a TCP server.
+    this.#localAddress = joinHostPort(loopbackHost, bound.port);
+  }
+
   close(): void {
+    clearInterval(this.#retryTimer);
+    this.#loopback.close();
     this.#stopUpdates();
     this.#server.close();
     for (const server of Object.values(this.#servers)) server.forceShutdown();

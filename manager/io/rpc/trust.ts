@@ -1,6 +1,7 @@
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { relayServerName } from "../../../proto/leader-relay.ts";
+import { type LocalRoute, withLocalRoute } from "../../../proto/local-route.ts";
 import { commonServerName, parseIdentity } from "../../ca/identity.ts";
 
 /** A node's certificate, private key and trusted root CA certificate, all PEM-encoded. */
@@ -15,13 +16,16 @@ export interface Credentials {
  * connections use the new credentials.
  */
 export class Trust {
+  /** Applies automatically to gRPC clients that use `channel`. Other clients call it before they connect. */
+  readonly route: LocalRoute;
   #credentials: Credentials;
   #channel: grpc.ChannelCredentials;
   readonly #listeners = new Set<(credentials: Credentials) => void>();
 
-  constructor(credentials: Credentials) {
+  constructor(credentials: Credentials, route: LocalRoute = (address) => address) {
+    this.route = route;
     this.#credentials = credentials;
-    this.#channel = createManagerCredentials(credentials);
+    this.#channel = withLocalRoute(createManagerCredentials(credentials), route);
   }
 
   get credentials(): Credentials {
@@ -30,7 +34,7 @@ export class Trust {
 
   renew(credentials: Credentials): void {
     this.#credentials = credentials;
-    this.#channel = createManagerCredentials(credentials);
+    this.#channel = withLocalRoute(createManagerCredentials(credentials), this.route);
     for (const listener of this.#listeners) listener(credentials);
   }
 

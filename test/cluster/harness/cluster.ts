@@ -12,6 +12,7 @@ import { createContainerKeeper, createWorkerStarter, describeNode } from "../../
 import type { ProxyOptions } from "../../../ingress/io/proxy.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import type { InterfaceAddress } from "../../../node/host/address-source.ts";
 import { createLogger } from "../../../node/log.ts";
 import type { StartWorker } from "../../../node/member/worker-handle.ts";
 import { getMemoryDirectory } from "../../../node/state/memory-directory.ts";
@@ -50,6 +51,8 @@ export interface TestNode {
 type Customize = (name: string, description: NodeDescription) => NodeDescription;
 
 interface ClusterOptions {
+  /** Returns the addresses of a node's host. By default, a host has none that could leave it. */
+  readonly hostAddresses?: (name: string) => readonly InterfaceAddress[];
   /** Receives the connections of `skein port-forward`. */
   readonly connectInContainer?: ContainerConnector;
   /** Returns a node's proxy: either the options for a real HAProxy, or a fake. By default, the proxy does nothing. */
@@ -129,6 +132,7 @@ export class TestCluster {
     const announcedLeaders: string[] = [];
     const node = new SwarmNode({
       ...sharedOptions,
+      listHostAddresses: async () => this.#options.hostAddresses?.(name) ?? [],
       credentialsDir: join(this.#memory, name),
       startWorker: recordLeaders(
         createWorkerStarter({ ...sharedOptions, socket, engine, logHistory, dataplane: noopDataPlane }),
