@@ -43,7 +43,10 @@ export function getSigningTime(notBefore: Instant): Instant {
   return notBefore + backdateMs;
 }
 
-/** The validity of a root certificate that is created now. */
+/**
+ * The validity of a root certificate that is created now. It starts in 1970, so that the root is also valid after a boot
+ * without a clock battery, or if it was created while the clock was ahead.
+ */
 export function getRootValidity(now: Instant): Validity {
-  return { notBefore: now - backdateMs, notAfter: now + rootValidityMs };
+  return { notBefore: 0, notAfter: now + rootValidityMs };
 }

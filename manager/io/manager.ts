@@ -416,6 +416,11 @@ export class Manager {
       log: leaderLog,
       onFatal,
       engineOf: (node) => this.engineOf(node),
+      // A new leader derives everything from the stored state, as after an election.
+      onClockSetBack: () => {
+        this.#stopLeading(undefined);
+        this.#onRaftStatus(this.raft.status());
+      },
     });
     this.#leader.start();
   }

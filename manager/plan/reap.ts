@@ -1,6 +1,7 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
+import { getDeletionTime } from "../../model/cluster/clock-jump.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
@@ -81,7 +82,7 @@ export function orphanTasks(
   const node = draft.node(nodeId);
   if (node?.status.state !== "down" || node.status.downSince === undefined) return never;
   if (!releaseStandaloneContainers(draft, node, { now, budget })) return now;
-  const dueAt = node.status.downSince + times.orphanMs;
+  const dueAt = getDeletionTime(draft.cluster(), node.status.downSince + times.orphanMs, node.status.downSince);
   if (dueAt > now) return dueAt;
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || isTerminal(task)) continue;

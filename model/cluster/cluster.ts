@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import type { ClusterEncryption } from "../network/encryption.ts";
+import type { ClockJump } from "./clock-jump.ts";
 import type { Labels, Meta } from "./meta.ts";
 
 /** The singleton object that holds cluster-wide settings and state. */
@@ -52,6 +53,8 @@ export interface Cluster {
    * jobs are suspended, so that a test restore has no side effects.
    */
   readonly schedulesSuspendedAt?: Instant;
+  /** The last few forward jumps of the leader's time, oldest first. */
+  readonly clockJumps?: readonly ClockJump[];
   /** The nodes that were removed from the cluster. Managers reject their certificates until the certificates expire. */
   readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
 }
@@ -65,6 +68,8 @@ export interface DerivedToken {
   readonly id: string;
   readonly role: keyof Cluster["joinTokens"];
   readonly labels: Labels;
+  /** Set if the token expires. Absent in tokens from version 0.3. */
+  readonly createdAt?: Instant;
   readonly expiresAt?: Instant;
 }
 

@@ -190,8 +190,9 @@ export class ApiCertificate {
     return await signServerCertificate(cluster, subject, { ...this.#options, credentials: () => credentials });
   }
 
-  #isValid({ notAfter }: IssuedServerCertificate): boolean {
-    return this.#options.clock.now() < notAfter;
+  #isValid({ notBefore = 0, notAfter }: IssuedServerCertificate): boolean {
+    const now = this.#options.clock.now();
+    return notBefore <= now && now < notAfter;
   }
 
   #warnUntrusted(reason: string): void {

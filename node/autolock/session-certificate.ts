@@ -2,6 +2,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
+import { watchClockJumps } from "../../base/io/clock-jump.ts";
 import { getApiChain } from "../../manager/ca/api-chain.ts";
 import { generateKey } from "../../manager/ca/io/key.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
@@ -42,6 +43,10 @@ export async function maintainSessionCertificate(
   });
   let lastIssuance: { readonly roots: string; readonly renewAt: number } | undefined;
   let failures = 0;
+  watchClockJumps(clock, signal, () => {
+    lastIssuance = undefined;
+    changes.notify();
+  });
   /** Returns the time until the next renewal. */
   const reconcile = async (cluster: Cluster | undefined): Promise<number> => {
     if (cluster?.spec.EncryptionConfig.AutoLockManagers !== true) return Number.POSITIVE_INFINITY;

@@ -106,3 +106,10 @@ test("retries a failed renewal and reports the cause", async () => {
   expect(renewal.lastError).toBeUndefined();
   expect(requests).toHaveLength(4);
 });
+
+test.each([730, -730])("renews the certificate at once when the clock jumps by %i days", async (days) => {
+  await vi.advanceTimersByTimeAsync(60_000);
+  vi.setSystemTime(Date.now() + days * 24 * hourMs);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(requests).not.toEqual([]);
+});

@@ -1,5 +1,6 @@
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
+import { watchClockJumps } from "../../base/io/clock-jump.ts";
 import { wait } from "../../base/io/wait.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
 import { getRenewalRetryDelayMs, getRenewalTime } from "../../manager/ca/renewal.ts";
@@ -78,12 +79,16 @@ export class RenewalScheduler {
 
   /** Runs until the signal aborts, and then rejects with the abort reason. */
   async run(): Promise<void> {
-    const { identity, random, log, renew } = this.#options;
+    const { identity, clock, random, log, renew, signal } = this.#options;
+    watchClockJumps(clock, signal, () => {
+      this.#renewedAt = Number.NEGATIVE_INFINITY; // A certificate from before the jump may be rejected, however new it is.
+      this.#wakeUp.abort();
+    });
     for (let fraction = random.fraction(), failures = 0; ; ) {
       const certificate = identity().certificate;
       const ms = this.#dueInMs(certificate, fraction);
       if (ms > 0) {
-        // Wakes up at least every hour, because the host may have been suspended.
+        // A timer for weeks would overflow.
         await this.#sleepFor(Math.min(ms, hourMs));
         continue;
       }
@@ -131,7 +136,7 @@ export class RenewalScheduler {
     return notBefore <= now && now <= notAfter;
   }
 
-  /** Sleeps for `ms`. Returns early if a manager rejects the certificate or the root CAs change. */
+  /** Sleeps for `ms`. Returns early if a manager rejects the certificate, the root CAs change, or the clock jumps. */
   async #sleepFor(ms: number): Promise<void> {
     const { signal } = this.#options;
     await wait(ms, AbortSignal.any([signal, this.#wakeUp.signal])).catch(() => signal.throwIfAborted());

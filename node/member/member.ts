@@ -89,6 +89,11 @@ export class Member {
       log,
       signal,
     });
+    // The worker may be backing off, because its manager has rejected the previous certificate.
+    this.trust.onRenewed(() => {
+      const leaderAddress = this.#manager?.raft.status().leaderAddress;
+      if (leaderAddress !== undefined) this.#worker?.switchLeader(leaderAddress);
+    });
     this.#roles = new RoleReconciler(identity.role, {
       certificates: this.certificates,
       currentRole: () => ({ role: this.identity.role, isManagerRunning: this.#manager !== undefined }),

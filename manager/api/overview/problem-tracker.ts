@@ -33,7 +33,7 @@ export class ProblemTracker {
 
   /** Returns the current problems. `rows` is the full cluster state, and `view` is the part visible to the client. */
   read(rows: View, view: View, now: Instant): readonly Problem[] {
-    const isFullScan = rows !== this.#view || now - this.#lastFullScanAt >= fullScanIntervalMs;
+    const isFullScan = rows !== this.#view || Math.abs(now - this.#lastFullScanAt) >= fullScanIntervalMs;
     if (isFullScan) {
       this.#view = rows;
       this.#lastFullScanAt = now;

@@ -49,7 +49,7 @@ describe("the root certificate", () => {
     expect(text).toContain("prime256v1");
     expect(text).toMatch(/Subject: CN ?= ?swarm-ca/);
     const { notBefore, notAfter } = getValidity(root.certificate);
-    expect(notBefore).toBe(now - 3_600_000);
+    expect(notBefore).toBe(0);
     expect((notAfter - now) / (365 * 24 * 3_600_000)).toBe(20);
   });
 

@@ -14,6 +14,7 @@ export interface SignedServerCertificate {
   readonly cert: string;
   readonly key: string;
   readonly renewAt: number;
+  readonly notBefore?: number;
   readonly notAfter: number;
 }
 
@@ -32,5 +33,5 @@ export async function signServerCertificate(
   const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: requested });
   const validity = getValidity(leaf); // Use the validity of the issued certificate, because an external CA may ignore the requested validity.
   const due = getRenewalTime(validity, options.random.fraction());
-  return { cert: `${leaf.trim()}\n${getApiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
+  return { cert: `${leaf.trim()}\n${getApiChain(cluster)}`, key, renewAt: due, ...validity };
 }

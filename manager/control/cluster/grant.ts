@@ -2,6 +2,7 @@ import { invalid } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { type Grant, includesPermissions } from "../../../model/cluster/access.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -18,7 +19,8 @@ const renewedIdsMax = 20;
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
   for (const { id, expiresAt } of [...draft.grants()])
-    if (expiresAt !== undefined && expiresAt + expiredRetentionMs <= context.now) draft.drop("grant", id);
+    if (expiresAt !== undefined && getDeletionTime(draft.cluster(), expiresAt + expiredRetentionMs) <= context.now)
+      draft.drop("grant", id);
   const grants = [...draft.grants()];
   const existing = grants.find(({ name }) => name === grant.name);
   if (existing === undefined && grants.length >= limits.grantsMax)

@@ -1,4 +1,5 @@
 import { invalid } from "../../../base/error.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -18,14 +19,14 @@ export function addDerivedToken(
 ): CommandResult {
   const cluster = getCluster(draft);
   const unexpiredTokens = (cluster.derivedTokens ?? []).filter(
-    ({ expiresAt }) => expiresAt === undefined || expiresAt > now,
+    ({ createdAt, expiresAt }) => expiresAt === undefined || getDeletionTime(cluster, expiresAt, createdAt) > now,
   );
   if (unexpiredTokens.length >= maxTokens) {
     const fix = "wait for some to expire, or revoke them with `skein swarm join-token --rotate`";
     throw invalid(`the limit of ${maxTokens} join tokens with labels or an expiry has been reached: ${fix}`);
   }
   const id = mint<"cluster">();
-  const token = { id, role, labels, ...(lifetimeMs !== undefined && { expiresAt: now + lifetimeMs }) };
+  const token = { id, role, labels, ...(lifetimeMs !== undefined && { createdAt: now, expiresAt: now + lifetimeMs }) };
   draft.put("cluster", { ...cluster, derivedTokens: [...unexpiredTokens, token] });
   return { id, warnings: [] };
 }

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { imageLimits, unusedImageGraceMs, uploadGraceMs } from "../../../model/image/limits.ts";
+import { jumpClock } from "../../io/leader/test/jump-clock.ts";
 import { blobOf, digestOf, ImageScenario } from "./test/image-scenario.ts";
 
 let scenario: ImageScenario;
@@ -24,6 +25,14 @@ describe("garbage collection", () => {
     scenario.push("v1", "app:1");
     expect(collectAfter(10 * unusedImageGraceMs)).toEqual(["v1"]);
     scenario.push("v2", "app:1");
+    expect(collectAfter(unusedImageGraceMs - 1)).toEqual(["v1", "v2"]);
+    expect(collectAfter(1)).toEqual(["v2"]);
+  });
+
+  test("does not count a clock jump toward the grace period", () => {
+    scenario.push("v1", "app:1");
+    scenario.push("v2", "app:1");
+    jumpClock(scenario.world, 1_000 * unusedImageGraceMs);
     expect(collectAfter(unusedImageGraceMs - 1)).toEqual(["v1", "v2"]);
     expect(collectAfter(1)).toEqual(["v2"]);
   });

@@ -1,4 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listImageSourceNodes } from "../../../model/image/copies.ts";
 import { type ImageOwner, isCacheOnlyImage, type StoredImage } from "../../../model/image/image.ts";
@@ -21,14 +22,16 @@ export interface ImageGarbage {
  * that are left over from abandoned pushes.
  */
 export function findGarbage(view: View, now: Instant): ImageGarbage {
+  const isOlderThan = (graceMs: number, since: Instant): boolean =>
+    now >= getDeletionTime(view.cluster(), since + graceMs, since);
   const uploadIds = [...view.layerUploads()]
-    .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
+    .filter(({ meta, nodeId }) => isOlderThan(uploadGraceMs, meta.createdAt) || view.node(nodeId) === undefined)
     .map(({ id }) => id);
   const isCacheOn = isImageCacheOn(view.cluster()?.spec.Labels);
   const isDisabledCacheEntry = ({ source, tags }: ImageOwner): boolean =>
     !isCacheOn && source !== undefined && tags.length === 0;
   const isExpired = (owner: ImageOwner): boolean =>
-    isDisabledCacheEntry(owner) || (owner.tags.length === 0 && now - owner.at >= unusedImageGraceMs);
+    isDisabledCacheEntry(owner) || (owner.tags.length === 0 && isOlderThan(unusedImageGraceMs, owner.at));
   const candidates = [...view.images()].filter(({ owners }) => owners.some(isExpired));
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);

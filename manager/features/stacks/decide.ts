@@ -1,5 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { hasUnfinishedRelease } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
@@ -64,7 +65,7 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
   const { view, now } = input;
   const last = stack.revisions.at(-1);
   if (last === undefined) {
-    const wakeAt = stack.meta.createdAt + stagingMs;
+    const wakeAt = getDeletionTime(view.cluster(), stack.meta.createdAt + stagingMs, stack.meta.createdAt);
     return now < wakeAt ? { kind: "wait", wakeAt } : { kind: "forget" };
   }
   const deploy = getDeploy(view, stack.id, last);

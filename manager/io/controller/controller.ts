@@ -64,8 +64,10 @@ export interface LeaderPort extends Pick<ManagerBackend, "queryClientOf" | "open
   readonly self: NodeId;
   readonly view: () => IndexedView;
   readonly clock: ControllerClock;
-  /** Returns the time that planning cycles use. It does not follow the wall clock when that clock is set back. */
+  /** Returns the time that planning cycles use. See `LeaderClock`. */
   readonly getPlanningTime: () => Instant;
+  /** Whether the clock has jumped, and `view` does not show that yet. */
+  readonly hasUnrecordedClockChange?: () => boolean;
   readonly random: Random;
   readonly log: (message: string, fields: Record<string, unknown>) => void;
   /** Resolves when the change is committed and visible in `view`. */

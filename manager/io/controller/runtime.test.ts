@@ -199,3 +199,15 @@ test("times out slow work on the injected clock, and leaves no timer after fast 
   await leader.clock.advance(100);
   expect(await slow).toBe("TimeoutError");
 });
+
+test("plans nothing until a clock jump has been recorded", async () => {
+  await start();
+  let isUnrecorded = true;
+  Object.assign(port, { hasUnrecordedClockChange: () => isUnrecorded });
+  await replan([createJob(() => undefined, { repeatMs: 60_000 })]);
+  await leader.clock.advance(1_000);
+  expect(runs).toHaveLength(0);
+  isUnrecorded = false;
+  await leader.clock.advance(1_000);
+  expect(runs).toHaveLength(1);
+});

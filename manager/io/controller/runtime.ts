@@ -4,10 +4,10 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { Controller, Job, LeaderPort, Planner } from "./controller.ts";
 
-type RuntimePort = Pick<LeaderPort, "view" | "clock" | "log" | "onCommit" | "signal">;
+type RuntimePort = Pick<LeaderPort, "view" | "clock" | "log" | "onCommit" | "signal" | "hasUnrecordedClockChange">;
 
 const defaultRetryMs = 5_000;
-/** Timers use the monotonic clock, so a controller does not notice a jump of the wall clock until it plans again. */
+/** Limits the effect of a wall clock that drifts, or that moves in steps too small to count as jumps. */
 const maxSleepMs = 60_000;
 /** Prevents a busy loop if a job succeeds without changing anything, and is therefore listed again. */
 const noProgressDelayMs = 100;
@@ -57,6 +57,11 @@ export class ControllerRuntime {
       nodes.set(id, jobs);
       jobs.wake();
     }
+  }
+
+  /** Plans everything again, after a jump of the wall clock. */
+  wakeAll(): void {
+    for (const { cluster, nodes } of this.#entries) for (const jobs of [cluster, ...nodes.values()]) jobs.wake();
   }
 
   #wakeWatchers(changes: readonly { readonly change: Change; readonly before?: unknown }[]): void {
@@ -118,6 +123,11 @@ class JobSet {
     const now = clock.now();
     this.#timer?.abort();
     this.#timer = undefined;
+    // A plan that saw the new time without the record of its jump would delete what appears to have expired.
+    if (this.#port.hasUnrecordedClockChange?.() === true) {
+      this.#wakeAfter(noProgressDelayMs);
+      return;
+    }
     try {
       const { jobs, wakeAt = never } = plan({ view: view(), now, running: this.#running });
       const listed = new Set(jobs.map(({ key }) => key));

@@ -43,8 +43,39 @@ test("starts from the previous leader's time", () => {
   expect(behind).toEqual([60_000]);
 });
 
-test("resets to the wall clock when the leader's clock is more than a day ahead", () => {
-  const time = new LeaderClock(clock, wall + 25 * hour, (ms) => behind.push(ms));
+test("continues from the stored time for an hour when the wall clock is more than a day behind", () => {
+  const stored = wall + 25 * hour;
+  const time = new LeaderClock(clock, stored, (ms) => behind.push(ms));
+  expect(time.now()).toBe(stored);
+  pass(hour - 1);
+  expect([time.now(), time.changes]).toEqual([stored + hour - 1, []]);
+  pass(1);
   expect(time.now()).toBe(wall);
+  expect(time.changes).toEqual([{ from: stored + hour, to: wall, isCorrection: false }]);
   expect(behind).toEqual([25 * hour]);
+});
+
+test("reports no change when a wall clock that was behind is corrected", () => {
+  const time = new LeaderClock(clock, wall, () => undefined);
+  wall -= 90 * hour;
+  time.now();
+  pass(15_000);
+  wall += 90 * hour;
+  expect([time.now(), time.changes]).toEqual([wall, []]);
+});
+
+test("reports the time since the previous leader's last decision as a jump", () => {
+  const time = new LeaderClock(clock, wall - hour, () => undefined);
+  expect([time.now(), time.changes]).toEqual([wall, [{ from: wall - hour, to: wall, isCorrection: false }]]);
+});
+
+test("follows the wall clock at once when it returns to before a recorded jump", () => {
+  const jumps = [{ at: wall + 1_000 * hour, byMs: 1_001 * hour }];
+  const time = new LeaderClock(
+    clock,
+    wall + 1_000 * hour,
+    () => undefined,
+    () => jumps,
+  );
+  expect([time.now(), time.changes]).toEqual([wall, [{ from: wall + 1_000 * hour, to: wall, isCorrection: true }]]);
 });

@@ -3,6 +3,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import type { Clock, Instant, Random } from "../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
+import { watchClockJumps } from "../../../base/io/clock-jump.ts";
 import { createLoadMeter } from "../../../base/io/load.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
@@ -74,6 +75,8 @@ export interface LeaderOptions {
   readonly log: LoopOptions["log"];
   /** Opens a connection to a node's engine. */
   readonly engineOf: (node: NodeId) => Duplex;
+  /** Called when this leader must be replaced by a new instance, because its times in memory are outdated. */
+  readonly onClockSetBack?: () => void;
   /** Called when the leader loop fails. The process must then exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -126,6 +129,7 @@ export class Leader implements ManagerBackend {
       log,
       load: createLoadMeter(),
       onExpired: (node) => this.sessions.expire(node),
+      onClockSetBack: () => options.onClockSetBack?.(),
       onCaughtUp: () => {
         this.#scheduleReconcile();
         this.#startServing();
@@ -188,6 +192,10 @@ export class Leader implements ManagerBackend {
   /** Starts the leader's components. They run until `stop` is called. */
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
+    watchClockJumps(this.#options.clock, this.#shutdown.signal, () => {
+      this.loop.wake();
+      this.#controllers?.wakeAll();
+    });
     const timer = setInterval(() => this.checkManagers(), reconcileIntervalMs);
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
@@ -221,7 +229,7 @@ export class Leader implements ManagerBackend {
   }
 
   now(): Instant {
-    return this.#options.clock.now();
+    return this.loop.ignoresWallClock() ? this.loop.now() : this.#options.clock.now();
   }
 
   managerStates(): ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }> {
@@ -413,6 +421,7 @@ export class Leader implements ManagerBackend {
       self,
       view: () => store.state,
       clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), sleep: wait },
+      hasUnrecordedClockChange: () => this.loop.hasUnrecordedClockChange(),
       getPlanningTime: () => this.loop.now(),
       random,
       log,

@@ -353,6 +353,28 @@ describe("a new leader", () => {
   });
 });
 
+test("records a clock jump before it processes an input, and moves the stored times back with the clock", async () => {
+  let [offsetMs, setBacks] = [0, 0];
+  loop.stop();
+  await run;
+  loop = getLoop({ clock: { ...realClock, now: () => realClock.now() + offsetMs }, onClockSetBack: () => setBacks++ });
+  run = loop.run();
+  await loop.submit(secret("before"), signal);
+  const { length } = quorum.proposed;
+  offsetMs = 1_000 * 86_400_000;
+  await loop.submit(secret("ahead"), signal);
+  expect(quorum.proposed.slice(length).map((bytes) => decodeEntry(bytes).changes[0]?.table)).toEqual([
+    "cluster",
+    "secret",
+  ]);
+  expect([quorum.store.state.cluster()?.clockJumps?.length, setBacks]).toEqual([1, 0]);
+  offsetMs = 0;
+  expect(loop.hasUnrecordedClockChange()).toBe(true);
+  await loop.submit(secret("after"), signal);
+  expect([quorum.store.state.cluster()?.clockJumps, setBacks]).toEqual([[], 1]);
+  for (const { meta } of quorum.store.state.secrets()) expect(meta.createdAt).toBeLessThanOrEqual(realClock.now());
+});
+
 describe("heartbeats", () => {
   test("uses the configured heartbeat period, and increases it for clusters above 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);

@@ -12,12 +12,14 @@ import { type Node, restartingMessage } from "../../../model/node/node.ts";
 import { RaftError } from "../../../raft/io/errors.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ManagerFeature } from "../../features/feature.ts";
-import type { Draft } from "../../store/draft.ts";
+import { encodeEntry } from "../../store/codec.ts";
+import { createDraft, type Draft } from "../../store/draft.ts";
 import type { State } from "../../store/state.ts";
 import { findCertificateProblem } from "../certificates/site-certificate.ts";
 import { getVoters } from "../membership/reconcile.ts";
 import type { Store } from "../store.ts";
-import { LeaderClock } from "./clock.ts";
+import { type ClockChange, LeaderClock } from "./clock.ts";
+import { applyClockChange } from "./clock-change.ts";
 import { Leases } from "./leases.ts";
 import { Notifier } from "./notifier.ts";
 import { IncrementalPlanner } from "./planning.ts";
@@ -41,6 +43,8 @@ export interface LoopOptions {
   readonly onExpired: (node: NodeId) => void;
   /** Called once the state includes everything that previous leaders committed. */
   readonly onCaughtUp?: () => void;
+  /** Called when the stored times have moved back with the clock. The times in memory are then outdated. */
+  readonly onClockSetBack?: () => void;
 }
 
 interface QueuedInput {
@@ -102,9 +106,15 @@ export class LeaderLoop {
     const stallTimer = setInterval(() => this.#detectStall(), stallCheckMs);
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(stallTimer), { once: true });
     while (!this.#shutdown.signal.aborted) {
+      const now = this.#time.now();
+      const [clockChange] = this.#time.changes;
+      if (clockChange !== undefined) {
+        await this.#commitClockChange(clockChange);
+        continue;
+      }
       this.#expireNodes();
       const dequeuedInputs = this.#dequeueInputs();
-      if (dequeuedInputs.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(dequeuedInputs);
+      if (dequeuedInputs.length > 0 || this.#wakeAt <= now) await this.#runCycle(dequeuedInputs, now);
       else await this.#sleep();
     }
   }
@@ -146,7 +156,26 @@ export class LeaderLoop {
 
   /** Returns the current time as a planning cycle would see it. */
   now(): Instant {
-    return this.#time.now();
+    const now = this.#time.now();
+    if (this.#time.changes.length > 0) this.#notifier.notify();
+    return now;
+  }
+
+  /** Whether the time has jumped, and the state does not reflect that yet. Nothing may be planned until it does. */
+  hasUnrecordedClockChange(): boolean {
+    this.now();
+    return this.#time.changes.length > 0;
+  }
+
+  /** Whether the wall clock is so far behind that the leader continues from the stored time. */
+  ignoresWallClock(): boolean {
+    this.now();
+    return this.#time.ignoresWallClock;
+  }
+
+  /** Recomputes the time of the next planning cycle. */
+  wake(): void {
+    this.#notifier.notify();
   }
 
   /** False until all entries from previous leaders are applied. Until then, the state may be stale. */
@@ -258,13 +287,34 @@ export class LeaderLoop {
     return ": if this manager was restarted, run `docker swarm unlock` on it";
   }
 
+  /** Commits one entry of the change. No input is processed until the change is complete. */
+  async #commitClockChange(change: ClockChange): Promise<void> {
+    const { store, log, onClockSetBack } = this.#options;
+    const draft = createDraft(store.state);
+    const isComplete = applyClockChange(draft, change);
+    const [nowMs, changes] = [change.to, draft.changes()];
+    try {
+      if (changes.length > 0) await this.#commit({ bytes: encodeEntry(nowMs, changes), nowMs, changes }, []);
+    } catch (error) {
+      toProposalError(error);
+      await this.#notifier.wait(20, this.#shutdown.signal);
+      return;
+    }
+    if (!isComplete) return;
+    this.#time.changes.shift();
+    this.#planner.markLost();
+    this.#wakeAt = 0;
+    if (change.to > change.from) return;
+    log("the clock was set back; recomputed the stored times", { byMs: change.from - change.to }, "warn");
+    onClockSetBack?.();
+  }
+
   #dequeueInputs(): readonly QueuedInput[] {
     return this.#queue.splice(0, limits.cycleInputsMax).filter((queued) => !queued.isAborted);
   }
 
-  async #runCycle(dequeuedInputs: readonly QueuedInput[]): Promise<void> {
+  async #runCycle(dequeuedInputs: readonly QueuedInput[], now: Instant): Promise<void> {
     const { store, log } = this.#options;
-    const now = this.#time.now();
     const inputs = dequeuedInputs.map(({ input }) => input);
     const plan = (draft: Draft): Instant => this.#planner.plan(draft, { now, mint: this.#generateId });
     const context = {
@@ -338,7 +388,7 @@ export class LeaderLoop {
 
   async #sleep(): Promise<void> {
     const { clock } = this.#options;
-    const msUntilWake = this.#wakeAt === never ? never : this.#wakeAt - this.#time.now();
+    const msUntilWake = this.#wakeAt === never ? never : this.#wakeAt - this.now();
     const expiresAt = Math.max(this.#leases.next, this.#reconnectGrace.suppressExpiryUntil);
     const msUntilExpiry = Math.min(expiresAt, this.#reconnectGrace.next) - clock.monotonic();
     await this.#notifier.wait(Math.min(msUntilWake, msUntilExpiry), this.#shutdown.signal);
@@ -370,9 +420,12 @@ export class LeaderLoop {
   }
 
   #createClock(atLeast: Instant): LeaderClock {
-    const { clock, log } = this.#options;
-    return new LeaderClock(clock, atLeast, (behindMs) =>
-      log("this host's clock is behind the swarm's clock", { behindMs }, "warn"),
+    const { clock, log, store } = this.#options;
+    return new LeaderClock(
+      clock,
+      atLeast,
+      (behindMs) => log("this host's clock is behind the swarm's clock", { behindMs }, "warn"),
+      () => store.state.cluster()?.clockJumps ?? [],
     );
   }
 
@@ -387,9 +440,9 @@ const stallCheckMs = 250;
 const busyThreshold = 0.9;
 const firstSessionTimeoutMs = 30_000;
 
-/** Returns the latest update time of any node, service or task. */
+/** Returns the latest update time of the cluster, or of any node, service or task. */
 function getLastWriteTime(state: State): Instant {
-  let last = 0;
+  let last = state.cluster()?.meta.updatedAt ?? 0;
   for (const rows of [state.nodes(), state.services(), state.tasks()]) {
     for (const { meta } of rows) last = Math.max(last, meta.updatedAt);
   }

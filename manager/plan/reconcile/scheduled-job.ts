@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
+import { getNextRun, type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
@@ -34,8 +34,10 @@ export function reconcileSchedule({ service, view, now }: ScheduleInput, job: ()
   const { queued, ...rest } = runs;
   if (queued !== undefined && activeRun === undefined) return startRun(service, rest, queued, now);
   const { due = never } = runs;
-  if (due > now) return mergeResults([result, { actions: [], wakeAt: due }]);
-  return handleDueRun(service, schedule, runs, { first: due, now });
+  if (due <= now) return handleDueRun(service, schedule, runs, { first: due, now });
+  // The stored time is too late if the clock was set back.
+  const next = due === never ? never : (getNextRun(schedule, now) ?? never);
+  return next < due ? updateRuns({ ...runs, due: next }) : mergeResults([result, { actions: [], wakeAt: due }]);
 }
 
 /** Starts, queues or skips a run that is due. If several runs are due, only the latest may start. */

@@ -1,6 +1,8 @@
 import { never } from "../../../base/clock.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import { isImmediateDrain } from "../../../model/node/node.ts";
 import { admit } from "../../../model/operation/overlap.ts";
+import { runLeaseMs } from "../../../model/run/run.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
 import { mergeResults, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
@@ -13,7 +15,8 @@ import type { ReconcileContext } from "../reconcile/loss.ts";
 export function superviseRunTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   return mergeResults(
     tasks.map((task) => {
-      const expiresAt = task.run?.expiresAt ?? never;
+      const leaseEnd = task.run?.expiresAt ?? never;
+      const expiresAt = getDeletionTime(context.view.cluster(), leaseEnd, leaseEnd - runLeaseMs);
       if (expiresAt <= context.now) return { actions: setDesiredStates([task], "remove"), wakeAt: never };
       return { actions: setDesiredStates([task], getDesiredState(task, context)), wakeAt: expiresAt };
     }),

@@ -19,7 +19,15 @@ function setUp(lines: readonly string[]) {
   }
   const log = (_level, _message, { reason }) => warnings.push(reason);
   const spaceOf = async () => ({ used: 0, size: 2 ** 30, inodes: 0 });
-  const options = { directory, nodeId: "n1", engine: { logs }, clock: { now: () => 0 }, log, signal, spaceOf };
+  const options = {
+    directory,
+    nodeId: "n1",
+    engine: { logs },
+    clock: { now: () => 0, monotonic: () => 0 },
+    log,
+    signal,
+    spaceOf,
+  };
   const start = (changes = {}) => new LogArchive({ ...options, getBudget: () => 2 ** 30, ...changes });
   return { directory, warnings, start };
 }
@@ -81,4 +89,16 @@ test("limits the number and the age of archives", () => {
   const archives = createArchives(filesMax + 10, 1, "shop");
   expect(selectEvictions(archives, { budget, now: 0 }).slice(0, 10)).toEqual(archives.slice(0, 10));
   expect(selectEvictions(archives.slice(0, 5), { budget, now: retentionMs + 2 })).toEqual(archives.slice(0, 2));
+});
+
+test("deletes expired archives only after the clock has been steady for an hour", async () => {
+  let [wall, elapsed] = [0, 0];
+  const archive = setUp(["old\n"]).start({ clock: { now: () => wall + elapsed, monotonic: () => elapsed } });
+  await archive.add(task, "c1");
+  [wall, elapsed] = [2 * logArchiveLimits.retentionMs, 7_200_000];
+  await archive.prune();
+  expect(await archive.list(filter)).toHaveLength(1);
+  elapsed += 3_600_000;
+  await archive.prune();
+  expect(await archive.list(filter)).toEqual([]);
 });

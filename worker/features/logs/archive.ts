@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock } from "../../../base/clock.ts";
+import type { Clock, Instant, MonotonicTime } from "../../../base/clock.ts";
 import { getErrorMessage, hasErrorCode } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
@@ -24,7 +24,7 @@ export interface LogArchiveOptions {
   readonly directory: string;
   readonly nodeId: NodeId;
   readonly engine: Pick<Engine, "logs">;
-  readonly clock: Pick<Clock, "now">;
+  readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Returns the size limit of all archives in bytes, or undefined until the node has assignments. */
@@ -40,6 +40,8 @@ const fullReadTimeoutMs = 5_000;
 const shortRead = { lines: 1_000, timeoutMs: 3_000 } as const;
 /** A disk that is 90% full still takes archives if it has this much free space. */
 const ampleFreeBytes = 2 * 2 ** 30;
+const steadyClockMs = 3_600_000;
+const clockToleranceMs = 600_000;
 
 /** Keeps the end of each removed task's log on this node's disk. */
 export class LogArchive {
@@ -47,6 +49,7 @@ export class LogArchive {
   /** Each write holds one archive in memory. */
   readonly #writers = new Semaphore(2);
   readonly #pendingWrites = new Set<Promise<void>>();
+  #steadyClock: { readonly since: MonotonicTime; readonly offset: number } | undefined;
   #index: Promise<Map<TaskId, StoredArchive>> | undefined;
 
   constructor(options: LogArchiveOptions) {
@@ -103,9 +106,17 @@ export class LogArchive {
     const index = await this.#getIndex();
     const budget = this.#options.getBudget();
     if (budget === undefined) return;
-    const evicted = selectEvictions([...index.values()], { budget, now: this.#options.clock.now() });
+    const evicted = selectEvictions([...index.values()], { budget, now: this.#getExpiryTime() });
     for (const { taskId } of evicted) index.delete(taskId);
     for (const { taskId } of evicted) await rm(this.#getPath(taskId), { force: true });
+  }
+
+  /** A node that has just booted cannot verify its clock, so archives expire only while the clock has been steady. */
+  #getExpiryTime(): Instant {
+    const [now, at] = [this.#options.clock.now(), this.#options.clock.monotonic()];
+    if (this.#steadyClock === undefined || Math.abs(now - at - this.#steadyClock.offset) > clockToleranceMs)
+      this.#steadyClock = { since: at, offset: now - at };
+    return at - this.#steadyClock.since >= steadyClockMs ? now : 0;
   }
 
   async #write(task: RemovedTask, containerId: string, deadline: AbortSignal): Promise<void> {

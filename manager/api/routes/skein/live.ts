@@ -76,7 +76,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
       if (found !== problems) yield encodeJsonLine({ kind: "problems", problems: JSON.parse(found || "[]") });
       problems = found;
-      if (now - managersFetchedAt >= keepaliveMs) {
+      if (Math.abs(now - managersFetchedAt) >= keepaliveMs) {
         managersFetchedAt = now;
         yield encodeJsonLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
       }

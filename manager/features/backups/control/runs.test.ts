@@ -3,6 +3,7 @@ import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
+import { jumpClock } from "../../../io/leader/test/jump-clock.ts";
 import { joinCommand } from "../../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { maxBlockedMs } from "./advance.ts";
@@ -49,6 +50,15 @@ describe("schedules", () => {
     expect(listProblems(simulation)).toEqual(["There is no recent backup of db"]);
     expect(listDays(simulation.wait(dayMs))).toEqual(["2027-03-04", "2026-03-05", "2026-03-04", "2026-03-03"]);
     expect(listProblems(simulation)).toEqual([]);
+  });
+
+  test("prunes no backup while a clock jump is unconfirmed", () => {
+    const simulation = new Simulation().deploy(daily, "skein.backup.keep=2d").wait(2 * dayMs);
+    const before = listDays(simulation);
+    jumpClock(simulation.leader, 365 * dayMs);
+    simulation.changeLeader();
+    expect(listDays(simulation.settle())).toEqual(["2027-03-04", ...before]);
+    expect(listDays(simulation.wait(2 * dayMs))).toEqual(["2027-03-06", "2027-03-05"]);
   });
 
   test("reports a failed backup at once, reports a stale backup after two missed runs, and clears both reports after a successful run", () => {

@@ -1,5 +1,6 @@
 import { never } from "../../../../base/clock.ts";
 import { addToCount, takeTurns } from "../../../../base/collections.ts";
+import { type ClockJump, getDeletionTime } from "../../../../model/cluster/clock-jump.ts";
 import type { CertificateFailure } from "../../../../model/http/certificate.ts";
 import type { Ingress } from "../../../../model/http/ingress.ts";
 import type { RequiredCertificate } from "../../../../model/http/required-certificates.ts";
@@ -12,6 +13,7 @@ import { type CertificateState, getDirectory, hourMs, isFromFuture, isValidating
 
 export interface PlanInput {
   readonly now: number;
+  readonly clockJumps?: readonly ClockJump[] | undefined;
   readonly ingress: Pick<Ingress, "settings" | "settingsChangedAt">;
   readonly required: readonly OwnedCertificate[];
   readonly rows: readonly CertificateState[];
@@ -157,7 +159,7 @@ class Planner {
     }
     const backoffEnd = backoff === undefined ? 0 : backoff.retryAt + hourMs;
     const keepUntil = Math.max(issued?.notAfter ?? 0, backoffEnd, ...attempts.map(({ at }) => at + historyMs));
-    if (issuer === "internal" || this.#isDue(keepUntil)) this.#idsToRemove.push(row.id);
+    if (issuer === "internal" || this.#isDue(getDeletionTime(this.#input, keepUntil))) this.#idsToRemove.push(row.id);
   }
 
   #planRecordRemoval(row: CertificateState): boolean {

@@ -1,5 +1,6 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { getMinimum } from "../../../../base/collections.ts";
+import { getDeletionTime } from "../../../../model/cluster/clock-jump.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import type { Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
@@ -138,8 +139,9 @@ class MovePlanner {
   #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
     const { id, name, nodeId } = copy;
     const [moveId, old] = [getReservation(copy)?.by, getOldCopy(copy)];
-    const { at: expiresAt = never, fingerprint = "" } = old?.expiry ?? {};
+    const { at = never, fingerprint = "" } = old?.expiry ?? {};
     const { view } = this.#context;
+    const expiresAt = getDeletionTime(view.cluster(), at, old?.since);
     // A failover reserves volumes like a move.
     const standby = moveId === undefined ? undefined : view.standby(moveId);
     if (standby !== undefined && getStandbyState(standby) === "installing") return never;

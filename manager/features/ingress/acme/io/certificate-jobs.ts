@@ -49,6 +49,7 @@ export class CertificateJobs {
     const runningWork = [...running.values()].flatMap((job) => this.#work.get(job) ?? []);
     const plan = planCertificates({
       now,
+      clockJumps: view.cluster()?.clockJumps,
       ingress: ingress ?? { settings: {} },
       required: listClusterCertificates(view),
       rows: [...view.certificates()],
