@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { getErrorMessage } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { repeat } from "../../base/io/wait.ts";
 import { formatAddressRepair, type MissingAddress } from "../../model/node/missing-address.ts";
 import type { Addresses } from "../host/address.ts";
@@ -44,6 +44,15 @@ export class AddressMonitor {
 
   get missing(): readonly MissingAddress[] {
     return this.#missing;
+  }
+
+  /** Adds the missing address to a NO_LEADER error, because neither `doctor` nor an alert names it without a leader. */
+  explain(error: unknown): unknown {
+    const [first] = this.#missing;
+    if (first === undefined || !(error instanceof SkeinError) || error.code !== "NO_LEADER") return error;
+    const fix = `restore the address, or run \`${formatAddressRepair(this.#missing)}\``;
+    const reason = `The swarm does not have a leader, and this node no longer has the address ${first.address}: ${fix}`;
+    return new SkeinError("UNAVAILABLE", { reason }, error);
   }
 
   /** Runs until the signal aborts. */

@@ -323,7 +323,8 @@ export class SwarmNode implements NodeBackend {
       throw new SkeinError("UNAVAILABLE", { reason: membership.member.certificates.expiryMessage });
     if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
     if (membership.member.manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
-    return await membership.member.manager.access(signal);
+    const { manager, addresses } = membership.member;
+    return await manager.access(signal).catch((error: unknown) => Promise.reject(addresses.explain(error)));
   }
 
   async attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment> {
