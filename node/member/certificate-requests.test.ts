@@ -106,6 +106,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
   const noop = () => Promise.resolve();
   member = new Member(identity, {
     stateDir,
+    listHostAddresses: async () => [],
     clock: realClock,
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),

@@ -76,7 +76,16 @@ test("moves the expiry of an old volume copy, but not its decision counter", () 
   jumpClock(world, 1_000 * dayMs);
   const at = world.now;
   const meta = { version: 0, createdAt: at - 2_000 * dayMs, updatedAt: at };
-  const row = { id: "v", meta, name: "data", nodeId: "w9", supersededAt: at, decidedAt: at, expiresAt: at + dayMs };
+  const row = {
+    id: "v",
+    meta,
+    name: "data",
+    nodeId: "w9",
+    isStale: true,
+    supersededAt: at,
+    decidedAt: at,
+    expiresAt: at + dayMs,
+  };
   apply(world.state, { index: world.state.index + 1, nowMs: at, changes: [{ table: "volume", id: "v", row }] });
   jumpClock(world, -1_000 * dayMs);
   expect(world.state.volume("v")).toMatchObject({
@@ -88,7 +97,7 @@ test("moves the expiry of an old volume copy, but not its decision counter", () 
 
 test("orphans the tasks of a down node only a day after a jump", () => {
   for (const line of ["nodes w1", "availability m1 pause", "create web", "work", "kill w1", "rm web"]) script.run(line);
-  const isOrphaned = (): boolean => [...world.state.tasks()].some(({ status }) => status.state === "orphaned");
+  const isOrphaned = (): boolean => ![...world.state.tasks()].some(({ nodeId }) => nodeId === "w1");
   jumpClock(world, 1_000 * dayMs);
   script.run(`wait ${hourMs}`);
   expect(isOrphaned()).toBe(false);

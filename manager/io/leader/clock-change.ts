@@ -1,7 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
 import { limits } from "../../../base/limit.ts";
 import type { ClockJump } from "../../../model/cluster/clock-jump.ts";
-import type { TableName } from "../../../model/cluster/view.ts";
+import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { getOldCopy } from "../../../model/volume/copy-state.ts";
 import type { Draft } from "../../store/draft.ts";
 import { countJsonBytes } from "../../store/entry-size.ts";
 import { tableNames } from "../../store/index.ts";
@@ -49,7 +50,9 @@ export function applyClockChange(draft: Draft, change: ClockChange): boolean {
     for (const row of [...draft.all(table)].filter(({ meta }) => meta.updatedAt > to)) {
       if (bytes >= limits.entryBytesMax / 2 && table !== "cluster") return false;
       bytes += countJsonBytes(row);
-      draft.put(table, { ...moveTimes(row, { ...change, undone }) });
+      draft.put(table, {
+        ...moveTimes(row, { ...change, undone, retainedSince: getRetentionStart(draft, table, row) }),
+      });
     }
   }
   // A boot with a wrong clock also skips the time without power, which is still unconfirmed.
@@ -66,6 +69,8 @@ function setJumps(draft: Draft, jumps: readonly ClockJump[]): true {
 
 interface Rewind extends ClockChange {
   readonly undone: readonly ClockJump[];
+  /** The start of the period that ends with the row's `expiresAt`. */
+  readonly retainedSince: Instant | undefined;
 }
 
 /** Returns the same object if nothing in it has moved. */
@@ -95,9 +100,13 @@ function moveTime(time: Instant, { from, to, undone }: Rewind): Instant {
  * to have started under a wrong clock.
  */
 function keepsRetention(key: string, fields: Readonly<Record<string, unknown>>, rewind: Rewind): boolean {
-  if (key !== "expiresAt" && key !== "retiredAt" && key !== "supersededAt") return false;
-  const { meta } = fields as { readonly meta?: { readonly createdAt: Instant } }; // The cast is safe because only rows have `meta`.
-  const start = fields["supersededAt"] ?? fields["retiredAt"] ?? fields["createdAt"] ?? meta?.createdAt;
+  if (key !== "expiresAt" && key !== "retiredAt") return false;
+  const start = rewind.retainedSince ?? fields["retiredAt"] ?? fields["createdAt"];
   if (typeof start !== "number") return "role" in fields; // A join token from version 0.3, or else a short lease.
   return !rewind.isCorrection || start <= rewind.to;
+}
+
+function getRetentionStart(view: View, table: TableName, { id, meta }: Rows[TableName]): Instant | undefined {
+  if (table === "volume") return getOldCopy(view.volume(id))?.since ?? 0;
+  return table === "grant" ? meta.createdAt : undefined;
 }

@@ -151,12 +151,12 @@ export class ManagerListener {
     } catch (error) {
       const isAddressMissing = error instanceof Error && "code" in error && error.code === "EADDRNOTAVAIL";
       if (!isAddressMissing || waitsForAddress !== true) throw error;
-      // Ignore further failures. The node reports its missing address.
-      server.on("error", () => undefined).once("listening", () => onListening?.(server));
-      this.#retryTimer = setInterval(() => {
-        if (server.listening) clearInterval(this.#retryTimer);
-        else server.listen({ host, port });
-      }, listenRetryMs);
+      // Further failures are not logged, because the node reports its missing address.
+      const retry = (): void => {
+        if (!server.listening) this.#retryTimer = setTimeout(() => server.listen({ host, port }), listenRetryMs);
+      };
+      server.on("error", retry).once("listening", () => onListening?.(server));
+      retry();
     }
     const includesLoopback = ["0.0.0.0", "::", loopbackHost].includes(host);
     if (!includesLoopback) await once(this.#loopback.listen({ host: loopbackHost, port: 0 }), "listening");
@@ -165,7 +165,8 @@ export class ManagerListener {
   }
 
   close(): void {
-    clearInterval(this.#retryTimer);
+    clearTimeout(this.#retryTimer);
+    this.#server.removeAllListeners("error").on("error", () => undefined); // A pending attempt to listen must not start another.
     this.#loopback.close();
     this.#stopUpdates();
     this.#server.close();
