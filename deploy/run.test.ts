@@ -56,6 +56,11 @@ test.each(["start --purge", "stop --purge m1"])("`%s` fails before anything is i
   expect(await runWithoutBundledNode("Darwin", "v24.1.0", args)).toMatchObject({ code: 1, stdout: "", stderr });
 });
 
+test("`start` suggests the Compose file on macOS", async () => {
+  const stderr = expect.stringMatching(/requires Linux.*docker compose -f deploy\/try\/compose.yml up/);
+  expect(await runWithoutBundledNode("Darwin", "v24.1.0", ["start"])).toMatchObject({ code: 1, stdout: "", stderr });
+});
+
 test("passes --purge to `stop`", async () => {
   const output = await runWithoutBundledNode("Darwin", "v24.1.0", ["stop", "--purge"]);
   expect(output).toMatchObject({ code: 0, stdout: "node -- deploy/stop.ts --purge\n" });

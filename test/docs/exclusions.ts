@@ -45,6 +45,11 @@ export const excludedCommands: readonly Exclusion[] = [
     reason: "starts or controls the shared lab",
     coveredBy: "test/e2e/install/quick-start.e2e.ts",
   },
+  {
+    matches: /^docker compose -f deploy\/try\//,
+    reason: "builds an image and starts a lab",
+    coveredBy: "deploy/try/try-compose.long.ts",
+  },
   { matches: /^npm run package\b/, reason: "builds the packages", coveredBy: "test/e2e/install/debian.e2e.ts" },
   { matches: /\b(npm (test|run test:long)|npx vitest)\b/, reason: "runs the test suite itself" },
   {
