@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { type Api, getIfAllowed } from "../client/api/api.ts";
 import { encodeFilters } from "../client/api/filters.ts";
-import { fetchCollectedUsage } from "../client/compat/routes.ts";
 import { CliError } from "../client/error.ts";
 import { createRedrawer } from "../client/terminal.ts";
 import { formatBytes } from "../client/text/size.ts";
@@ -143,4 +143,10 @@ async function fetchContainerUsage(api: Context["api"], container: string): Prom
     if (error instanceof CliError) return undefined;
     throw error;
   }
+}
+
+/** Fetches the leader's metrics. For tasks without metrics, the caller falls back to the engine's stats endpoint. */
+async function fetchCollectedUsage(api: Api, services: readonly string[]): Promise<readonly TaskUsageSummary[]> {
+  const query = { services: services.join() };
+  return (await getIfAllowed<readonly TaskUsageSummary[]>(api, "/skein/v1/usage/tasks", query)) ?? [];
 }

@@ -1,6 +1,4 @@
 import type { VolumeCopy } from "../model/api/volume-responses.ts";
-import { getCopyKind } from "./compat/copy-state.ts";
-import { getVolumesIfSupported } from "./compat/routes.ts";
 import type { ClientContext } from "./context.ts";
 import { CliError } from "./error.ts";
 
@@ -13,7 +11,7 @@ interface StateDisplay {
   readonly status?: string;
 }
 
-const states: Readonly<Record<ReturnType<typeof getCopyKind>, StateDisplay>> = {
+const states: Readonly<Record<VolumeCopy["State"], StateDisplay>> = {
   current: { isFollowed: true },
   chosen: { isFollowed: true },
   unconfirmed: { isFollowed: true },
@@ -27,7 +25,7 @@ const states: Readonly<Record<ReturnType<typeof getCopyKind>, StateDisplay>> = {
 /** Returns the status of one node's copy of a volume, for `skein volume ls` and the dashboard. */
 export function formatCopyStatus(copy: VolumeCopy): string {
   const { Availability, Content, Tasks } = copy;
-  const kind = getCopyKind(copy);
+  const kind = copy.State;
   const { status } = states[kind];
   if (status !== undefined) return status;
   if (Availability !== "available") return unavailableStatuses[Availability];
@@ -39,20 +37,18 @@ export function formatCopyStatus(copy: VolumeCopy): string {
 
 /** Whether tasks can still mount the copy, or are waiting for it. */
 export function isCurrentCopy(copy: VolumeCopy): boolean {
-  return states[getCopyKind(copy)].isFollowed;
+  return states[copy.State].isFollowed;
 }
 
 /** Whether the copy's node has files that tasks use or wait for. */
 export function hasCurrentData(copy: VolumeCopy): boolean {
-  return (
-    (copy.Content === "data" || copy.Content === "mounted") && isCurrentCopy(copy) && getCopyKind(copy) !== "deleted"
-  );
+  return (copy.Content === "data" || copy.Content === "mounted") && isCurrentCopy(copy) && copy.State !== "deleted";
 }
 
 /** Lists the volumes whose current data is on the node. */
 export async function findVolumesWithData({ api }: ClientContext, node: string): Promise<readonly VolumeCopy[]> {
   try {
-    const copies = await getVolumesIfSupported(api.get("/skein/v1/volumes", { node }));
+    const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
     return copies.filter((copy) => hasCurrentData(copy) && copy.Availability !== "removed");
   } catch (error) {
     // If the lookup fails, skip the warning about the node's data. The remove request that follows reports

@@ -66,9 +66,10 @@ async function main(): Promise<void> {
     return;
   }
   startDnsWatchdog(entryPoint, settings, log);
-  const daemonPromise = import("./start.ts").then(({ startDaemon }) =>
-    startDaemon({ settings, activatedSocket, log, logHistory, onFatal: onFatalError }),
-  );
+  const daemonPromise = import("./start.ts").then(async ({ startDaemon }) => {
+    await (await import("./upgrade-check.ts")).checkUpgrade(settings.stateDir);
+    return await startDaemon({ settings, activatedSocket, log, logHistory, onFatal: onFatalError });
+  });
   for (const signal of ["SIGTERM", "SIGINT"] as const)
     process.once(signal, () => stop(daemonPromise, log, signal, onFatalError));
   await daemonPromise;

@@ -14,12 +14,6 @@ test("returns the correct error to each call when several calls share one error 
   expect(failure.code).toBe("OUTCOME_UNKNOWN");
 });
 
-test("sends OUTCOME_UNKNOWN with the exact message that older nodes recognize", () => {
-  expect(toServiceError(new SkeinError("OUTCOME_UNKNOWN", {})).details).toBe(
-    "outcome unknown: leadership was lost while the change was being agreed; look, then retry",
-  );
-});
-
 test.each([
   new SkeinError("NOT_FOUND", { kind: "network", name: "a b" }),
   new SkeinError("EXISTS", { kind: "service", name: "web" }),
@@ -37,12 +31,12 @@ test("preserves the message when another Skein version words the error different
   expect(fromServiceError(serviceError)).toMatchObject({ code: "UNKNOWN", message: "gone" });
 });
 
-test('reports an unimplemented RPC as "the managers run an older version"', () => {
+test('names the fix for an "unimplemented" status', () => {
   const details = "The server does not implement the method /skein.v1.Dispatcher/Attach";
   const serviceError = { code: grpc.status.UNIMPLEMENTED, details, metadata: new grpc.Metadata() };
   expect(fromServiceError(Object.assign(new Error(details), serviceError))).toMatchObject({
     code: "NOT_IMPLEMENTED",
-    message: expect.stringContaining("older version of Skein"),
+    message: expect.stringContaining("upgrade them"),
   });
 });
 

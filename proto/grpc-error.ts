@@ -1,7 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { type ErrorCode, type ErrorDetails, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
-import { createUnknownRpcError, outcomeUnknownWireText } from "./compat/errors.ts";
 
 const errorCodeMetadataKey = "skein-code";
 const leaderAddressMetadataKey = "leader-address";
@@ -16,8 +15,7 @@ export function toStatus(error: unknown): grpc.StatusObject {
     return { code: grpc.status.INTERNAL, details: truncateMessage(getErrorMessage(error)), metadata };
   const code: ErrorCode = error.code;
   metadata.set(errorCodeMetadataKey, code);
-  const details = code === "OUTCOME_UNKNOWN" ? outcomeUnknownWireText : truncateMessage(error.message);
-  return { code: toGrpcCode(errorDefinitions[code].grpc), details, metadata };
+  return { code: toGrpcCode(errorDefinitions[code].grpc), details: truncateMessage(error.message), metadata };
 }
 
 /**
@@ -75,7 +73,10 @@ export function fromServiceError(error: unknown): unknown {
   if (error.code === grpc.status.UNAVAILABLE || error.code === grpc.status.DEADLINE_EXCEEDED) {
     return new SkeinError("UNAVAILABLE", { reason }, error);
   }
-  if (error.code === grpc.status.UNIMPLEMENTED) return createUnknownRpcError(error);
+  if (error.code === grpc.status.UNIMPLEMENTED) {
+    const hint = "the managers run a version of Skein that does not support this operation: upgrade them";
+    return new SkeinError("NOT_IMPLEMENTED", { reason: hint }, error);
+  }
   if (error.code === grpc.status.UNAUTHENTICATED) return new SkeinError("UNAUTHENTICATED", { reason }, error);
   return new SkeinError("UNKNOWN", { reason }, error);
 }

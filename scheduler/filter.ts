@@ -1,17 +1,8 @@
 import type { NodeId } from "../base/id.ts";
-import {
-  type Capability,
-  describeMissingCapability,
-  hasCapability,
-  summarizeMissingCapability,
-} from "../model/compat/capabilities.ts";
-import { usesReadOnlySocket } from "../model/labels/container.ts";
 import { findDataPathFault, findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
 import { conditionKinds, conditionRules, getConditions, getEffects } from "../model/node/condition.ts";
 import { formatCause } from "../model/node/condition-message.ts";
 import type { Node } from "../model/node/node.ts";
-import { isRunSpec } from "../model/run/run.ts";
-import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { FilterName } from "../model/task/task.ts";
 import type { AffinityRules } from "./affinity.ts";
@@ -41,8 +32,6 @@ export interface Requirements {
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
   readonly networkNeeds?: readonly NetworkRequirement[];
-  /** Set if the image is available only from the cluster's image store. */
-  readonly needsImageStore?: boolean;
   /** Affinity rules that refer to other services' tasks, if any. */
   readonly neighbours?: AffinityRules;
   /** The resources that the task's predecessor releases on its node, if the task waits for a predecessor. */
@@ -219,52 +208,6 @@ function satisfiesAntiAffinity({ neighbours, ofService }: Requirements, node: No
   return neighbours?.apart.some((other) => other.placedOn(node) > 0) !== true;
 }
 
-/** Returns a filter that excludes the nodes without the capability, for the tasks that require it. */
-function createCapabilityFilter(
-  name: FilterName,
-  capability: Capability,
-  isRequired: (requirements: Requirements) => boolean,
-  reason = describeMissingCapability(capability),
-): Filter {
-  return createNodeFilter({
-    name,
-    cacheKey: isRequired,
-    appliesTo: (cacheKey) => cacheKey,
-    admits: (_, node) => hasCapability(node, capability),
-    explain: (nodes) => summarizeMissingCapability(capability, formatNodeCount(nodes)),
-    reasons: (_, node) => (hasCapability(node, capability) ? [] : [reason]),
-  });
-}
-
-const viewSocketFilter = createCapabilityFilter("viewSocket", "readOnlySocket", ({ spec }) =>
-  usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
-);
-
-const secretEnvFilter = createCapabilityFilter(
-  "secretEnv",
-  "secretEnv",
-  ({ spec }) => listSecretEnvNames(spec.ContainerSpec).length > 0,
-);
-
-const oneOffInputFilter = createNodeFilter({
-  name: "oneOffInput",
-  cacheKey: ({ spec }) => isRunSpec(spec) && spec.ContainerSpec.OpenStdin === true && spec.ContainerSpec.TTY !== true,
-  appliesTo: (cacheKey) => cacheKey,
-  admits: (_, node) => hasCapability(node, "oneOffTasks"),
-  explain: (nodes) => `piped input (-i without -t) needs a newer version of Skein on ${formatNodeCount(nodes)}`,
-  reasons: (_, node) =>
-    hasCapability(node, "oneOffTasks")
-      ? []
-      : ["this version of Skein cannot pipe input to a one-off task: upgrade the node"],
-});
-
-const imageStoreFilter = createCapabilityFilter(
-  "imageStore",
-  "imageStore",
-  ({ needsImageStore = false }) => needsImageStore,
-  "this version of Skein cannot run pushed images: upgrade the node",
-);
-
 /** Standalone containers are exempt from the condition filters, because the user has already chosen the node. */
 function getTolerance({ spec, tolerance = "none" }: Requirements): Tolerance {
   return spec.Runtime === "attachment" ? "all" : tolerance;
@@ -314,10 +257,6 @@ export const filters: readonly Filter[] = [
   networks,
   affinityFilter,
   antiAffinityFilter,
-  viewSocketFilter,
-  imageStoreFilter,
-  secretEnvFilter,
-  oneOffInputFilter,
   ...conditionFilters,
   dataPathFilter,
 ];

@@ -31,7 +31,6 @@ export interface Group {
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
-  readonly needsImageStore?: boolean;
   readonly neighbours?: AffinityRules;
   /**
    * The predecessor that must stop first. Set only if the group consists of a single task. The predecessor's resources
@@ -135,7 +134,6 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
     demand: getDemand(spec, ports),
     constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],
-    needsImageStore: group.needsImageStore ?? false,
     ...(neighbours === undefined ? {} : { neighbours }),
     ...(predecessor === undefined || node === undefined ? {} : { released: getReleasedResources(predecessor, node) }),
     ofService: (id) => serviceLoad.liveOn(id) - Number(id === node && predecessor !== undefined && isLive(predecessor)),

@@ -97,18 +97,3 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
     }
   });
 });
-
-test("excludes nodes that run an older version when a task needs the read-only Docker socket", () => {
-  const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
-  const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
-    getRejectionReasons(
-      requirementsFor(sampleSpec({ ContainerSpec: { Image: "proxy", Labels, Mounts } })),
-      new Host(sampleNode("n", {}, description)),
-    );
-  const view = { "skein.docker-socket": "view" };
-  expect(against(view)).toEqual([
-    "this version of Skein does not support the read-only Docker socket: upgrade the node",
-  ]);
-  expect(against(view, { followsRoot: true })).toEqual([]);
-  expect(against({})).toEqual([]);
-});

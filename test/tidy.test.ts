@@ -183,9 +183,7 @@ test("the pure code of a manager feature imports no values from code with side e
 });
 
 test("the CLI imports only types from model/, so that it loads no model code at run time", () => {
-  const command = files.filter(
-    ({ file }) => ["cli", "client", "client/compat"].includes(getDirectory(file)) && !isTest(file),
-  );
+  const command = files.filter(({ file }) => ["cli", "client"].includes(getDirectory(file)) && !isTest(file));
   expect(command.some(({ file, text }) => listImports(file, text).some(isInModel))).toBe(true);
   const wrong = command.flatMap(({ file, text }) =>
     listImports(file, withoutTypeImports(text))

@@ -15,7 +15,6 @@ import {
   maxControlBytes,
   readControlFrame,
 } from "./channel-frames.ts";
-import { requireChannelSupport } from "./compat/channel.ts";
 import { countStreamedBytes } from "./streamed-bytes.ts";
 import { withTimeout } from "./with-timeout.ts";
 
@@ -32,9 +31,7 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
     // more specific.
     await withTimeout(times.requestMs * 1.5, signal, (timeout) => readControlFrame(socket, frameTypes.ready, timeout));
   } catch (error) {
-    const cause: NodeJS.ErrnoException | null = socket.errored;
     socket.destroy();
-    requireChannelSupport(cause);
     throw error instanceof SkeinError || signal.aborted ? error : createDisconnectedError(error);
   }
 }

@@ -1,5 +1,3 @@
-import { requireAlertLogs } from "../../client/compat/responses.ts";
-import { explainUnknownValue } from "../../client/compat/unknown-value.ts";
 import { CliError } from "../../client/error.ts";
 import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
@@ -30,12 +28,9 @@ export const add = command({
       throw new CliError("--heartbeat sends no messages, so omit --format", 125);
     const Format = values.heartbeat === true ? "heartbeat" : (values.format ?? "");
     const body = { URL: url, Format, ...(values.logs === true && { Logs: true }) };
-    const { ID, Warnings } = await api
-      .post<ServiceCreateResponse>("/skein/v1/alerts", { body })
-      .catch(explainUnknownValue('"heartbeat" is not one of', "--heartbeat"));
+    const { ID, Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/alerts", { body });
     for (const warning of Warnings ?? []) terminal.warn(`${warning}\n`);
     terminal.printLine(ID);
-    if (values.logs === true) await requireAlertLogs(api, ID);
     return 0;
   },
 });

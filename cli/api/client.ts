@@ -1,5 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
+import { describeTooOld, isTooOld } from "../../base/supported-versions.ts";
 import {
   type Api,
   ApiError,
@@ -8,10 +9,10 @@ import {
   readChunks,
   UnavailableError,
 } from "../../client/api/api.ts";
-import { isLeaderlessMessage } from "../../client/compat/responses.ts";
 import { CliError } from "../../client/error.ts";
 import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
+import { readSkeinVersion } from "./compat/daemon-version.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type OutageOptions, OutageTracker } from "./outage.ts";
 
@@ -35,6 +36,8 @@ interface DaemonCapabilities {
   readonly prefix: string;
   /** Whether the daemon deduplicates requests by idempotency key. */
   readonly supportsIdempotencyKeys: boolean;
+  /** Undefined for a Docker Engine. */
+  readonly skeinVersion: string | undefined;
 }
 
 /** The CLI's connection to a daemon, which also supports uploads and raw connections. */
@@ -66,11 +69,11 @@ export function createApi(
   let supportsIdempotencyKeys = false;
   const transport = endpoint.kind === "ssh" ? endpoint.transport : undefined;
   const sendOnce = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
-    capabilities ??=
-      pinnedVersion === undefined
-        ? negotiateCapabilities(endpoint)
-        : Promise.resolve({ prefix: `/v${pinnedVersion}`, supportsIdempotencyKeys: false });
+    capabilities ??= negotiateCapabilities(endpoint, pinnedVersion);
     const daemon = await capabilities;
+    // `skein version` must work with every daemon.
+    if (daemon.skeinVersion !== undefined && isTooOld(daemon.skeinVersion) && path !== "/version")
+      throw new CliError(describeTooOld(`the daemon at ${endpoint.text}`, daemon.skeinVersion));
     supportsIdempotencyKeys = daemon.supportsIdempotencyKeys;
     if (options.unknownOutcome !== undefined && !supportsIdempotencyKeys)
       throw new CliError(`${options.unknownOutcome.message}: check whether the command took effect before retrying`);
@@ -196,24 +199,32 @@ function withIdempotencyKey(options: SendOptions): SendOptions {
   return { ...options, headers: { ...options.headers, "idempotency-key": randomBytes(16).toString("hex") } };
 }
 
-async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabilities> {
+async function negotiateCapabilities(
+  endpoint: Endpoint,
+  pinnedVersion: string | undefined,
+): Promise<DaemonCapabilities> {
   const response = await sendRequest(endpoint, "HEAD", "/_ping", {});
   await readBody(response); // Drain the response so that the connection can be reused.
   const daemonVersion = String(response.headers["api-version"] ?? "");
   const supportsIdempotencyKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
-  if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", supportsIdempotencyKeys };
+  const skeinVersion = await readSkeinVersion(response, async () => {
+    const versions = await sendRequest(endpoint, "GET", "/version", {});
+    return readBody(versions);
+  });
+  const features = { supportsIdempotencyKeys, skeinVersion };
+  if (pinnedVersion !== undefined) return { prefix: `/v${pinnedVersion}`, ...features };
+  if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", ...features };
   const minor = Math.min(Number(daemonVersion.slice(2)), Number(maxApiVersion.slice(2)));
-  return { prefix: `/v1.${minor}`, supportsIdempotencyKeys };
+  return { prefix: `/v1.${minor}`, ...features };
 }
 
 /**
- * Converts an error response to a CliError. A 503 response is treated as temporary if it has a Retry-After header or
- * the "no leader" message.
+ * Converts an error response to a CliError. A 503 response is treated as temporary if it has a Retry-After header.
  */
 export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;
   const reason = parseErrorMessage(await readBody(response), status);
-  const isTransient = response.headers["retry-after"] !== undefined || isLeaderlessMessage(reason);
+  const isTransient = response.headers["retry-after"] !== undefined;
   const failure = new ApiError(status, reason);
   return status === 503 && isTransient ? new UnavailableError(failure.message, { isUnapplied: true }) : failure;
 }

@@ -210,7 +210,7 @@ test("`backup restore` says that a dump replaces the other files in its volume",
 
 test("`backup ls` shows a service's backups, or the status of all services", async () => {
   respond({
-    snapshots: [backup],
+    snapshots: { Backups: [backup], Warnings: [] },
     backups: [{ Target: "offsite", Schedule: "@daily", Suspended: true, Problems: ["too old"] }],
   });
   expect((await run("backup ls db")).stdout).toMatch(
@@ -227,16 +227,11 @@ test("`backup ls` warns if the list may be incomplete", async () => {
   expect(stub.requests.at(-1)?.call).toContain("warnings=true");
 });
 
-test("`backup prune --dry-run` lists the expired backups, and fails if the managers cannot select them", async () => {
+test("`backup prune --dry-run` lists the expired backups", async () => {
   respond({ snapshots: { Backups: [{ ...backup, ID: "b2" }, backup], Expired: ["b1"], Warnings: [] } });
   expect((await run("backup prune --dry-run db")).stdout).toBe(
     "Would remove backup b1 of db.1 from 2026-03-01T09:00:00Z\nBackups to remove: 1 of 2\n",
   );
-  respond({ snapshots: [backup] });
-  expect(await run("backup prune --dry-run db")).toMatchObject({
-    exitCode: 1,
-    stderr: expect.stringContaining("upgrade"),
-  });
   expect(stub.writes()).toEqual([]);
 });
 

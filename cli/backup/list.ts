@@ -1,8 +1,7 @@
 import { formatSeconds } from "../../base/duration.ts";
-import { type BackupListReply, toBackupList } from "../../client/compat/responses.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { formatBytes } from "../../client/text/size.ts";
-import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
+import type { BackupList, BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
 import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
@@ -36,8 +35,7 @@ export const list = command({
       throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
     if (cluster || service !== undefined) {
       const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true" };
-      const reply = await api.get<BackupListReply>("/skein/v1/backups/snapshots", query);
-      const { Backups, Warnings } = toBackupList(reply);
+      const { Backups, Warnings } = await api.get<BackupList>("/skein/v1/backups/snapshots", query);
       printList(terminal, buildBackupListing(Backups, now()), values);
       printWarnings(context, Warnings);
       return 0;

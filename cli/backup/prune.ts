@@ -1,7 +1,6 @@
-import { type BackupListReply, requireExpiredBackups, toBackupList } from "../../client/compat/responses.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { optionalField } from "../../client/text/strings.ts";
-import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
+import type { BackupList, RunRequest, RunResponse } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
@@ -57,8 +56,8 @@ async function printExpiredBackups(
   query: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const { api, terminal } = context;
-  const list = toBackupList(await api.get<BackupListReply>("/skein/v1/backups/snapshots", query));
-  const expired = requireExpiredBackups(list);
+  const list = await api.get<BackupList>("/skein/v1/backups/snapshots", query);
+  const expired = list.Backups.filter(({ ID }) => list.Expired?.includes(ID));
   for (const backup of expired)
     terminal.printLine(
       escapeLine(`Would remove backup ${backup.ID} of ${formatRunTarget(backup)} from ${backup.CreatedAt}`),

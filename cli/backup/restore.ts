@@ -1,4 +1,3 @@
-import { requireRestoreSource } from "../../client/compat/responses.ts";
 import { CliError } from "../../client/error.ts";
 import { waitForServices } from "../../client/service/wait.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
@@ -78,7 +77,6 @@ async function restoreService(
   const { api, terminal } = context;
   const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
   if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
-  requireRestoreSource(request.From, plan.Backup.Service);
   const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;

@@ -1,6 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { ApiError } from "../../client/api/api.ts";
-import { listStoredImages, type StoredImages } from "../../client/compat/routes.ts";
 import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
@@ -9,9 +7,11 @@ import type { BuiltImage } from "../../client/stack/request.ts";
 import { enforceStrict } from "../../client/stack/warnings.ts";
 import { withTag } from "../../client/text/image.ts";
 import type { Node } from "../../model/api/responses.ts";
+import type { ImageSummary } from "../../model/image/api.ts";
 import type { Context } from "../command.ts";
 import { findLocalDocker, type LocalDocker, type LocalImage } from "../image/local/docker.ts";
 import { previewPush, pushChangedImage } from "../image/push-image.ts";
+import { listImages } from "../image/store.ts";
 import { exportsCache, toBuildCommand } from "./command-line.ts";
 import { checkBuild, choosePlatforms, findMissingSource, type ImageBuild, listBuilds, mergeBuilds } from "./plan.ts";
 
@@ -30,7 +30,7 @@ export type BuiltImages = ReadonlyMap<string, BuiltImage>;
 export async function buildStack(context: Context, loaded: LoadResult, options: BuildOptions): Promise<BuiltImages> {
   const { stack } = options;
   const { compose } = loaded;
-  const stored = await listStoredImages(context.api, stack);
+  const stored = await listImages(context.api, stack);
   const declared = listBuilds(loaded, stack);
   const selected = declared.filter((build) => shouldBuild(context, build, { ...options, stored }));
   const builds = mergeBuilds(selected);
@@ -39,7 +39,7 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   // Each build that was skipped without --no-build has printed a warning.
   if (!options.skipsBuild) enforceStrict(options, declared.length - selected.length);
   const images = new Map<string, BuiltImage>();
-  if (builds.length === 0 || stored instanceof ApiError) return images;
+  if (builds.length === 0) return images;
   const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);
   const localImagesByName = new Map<string, readonly LocalImage[]>();
   const temporaryTags: string[] = [];
@@ -73,23 +73,18 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
 function shouldBuild(
   { terminal }: Context,
   { name, section, isNamed, locate }: ImageBuild,
-  { skipsBuild, stored }: BuildOptions & { readonly stored: StoredImages },
+  { skipsBuild, stored }: BuildOptions & { readonly stored: readonly ImageSummary[] },
 ): boolean {
   if (skipsBuild) {
-    const isStored = !(stored instanceof ApiError) && stored.some(({ Tags }) => Tags.includes(name));
+    const isStored = stored.some(({ Tags }) => Tags.includes(name));
     if (!isNamed && !isStored)
       addError(locate(), `the cluster has no image ${name}: deploy without --no-build to build and push it`);
     return false;
   }
   const missingPath = findMissingSource(section);
-  const skipReason =
-    missingPath !== undefined
-      ? { cause: `${missingPath} does not exist`, fix: "correct the path, or use --no-build to keep the pushed image" }
-      : stored instanceof ApiError
-        ? { cause: `the cluster's image store is unavailable (${stored.reason})`, fix: "upgrade the managers" }
-        : undefined;
-  if (skipReason === undefined) return true;
-  const { cause, fix } = skipReason;
+  if (missingPath === undefined) return true;
+  const cause = `${missingPath} does not exist`;
+  const fix = "correct the path, or use --no-build to keep the pushed image";
   if (isNamed)
     terminal.warn(`warning: ${formatLocation(locate())} ${name} will be deployed without being rebuilt: ${cause}\n`);
   else addError(locate(), `cannot build ${name}, because ${cause}: ${fix}`);

@@ -136,30 +136,26 @@ describe("stack deploy", () => {
     expect(store.uploads).not.toContain("v2");
   });
 
-  test.each(["--no-build", "no Dockerfile", "an older cluster"])(
-    "skips the build when run with %s",
-    async (obstacle) => {
-      // A build would reject the `sbom` setting, so a successful deploy shows that no build was attempted.
-      const { deploy, directory, docker, store, getImage } = await setUp({
-        web: { build: { sbom: true }, image: "app:1" },
-      });
-      if (obstacle === "no Dockerfile") rmSync(join(directory, "Dockerfile"));
-      store.isSupported = obstacle !== "an older cluster";
-      const flags = obstacle === "--no-build" ? [obstacle] : [];
-      const stderr =
-        flags.length > 0
-          ? ""
-          : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
-      expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
-      expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
+  test.each(["--no-build", "no Dockerfile"])("skips the build when run with %s", async (obstacle) => {
+    // A build would reject the `sbom` setting, so a successful deploy shows that no build was attempted.
+    const { deploy, directory, docker, getImage } = await setUp({
+      web: { build: { sbom: true }, image: "app:1" },
+    });
+    if (obstacle === "no Dockerfile") rmSync(join(directory, "Dockerfile"));
+    const flags = obstacle === "--no-build" ? [obstacle] : [];
+    const stderr =
+      flags.length > 0
+        ? ""
+        : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
+    expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
+    expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
 
-      writeFileSync(join(directory, "compose.yml"), "services: { api: { build: . } }");
-      expect(await deploy(...flags)).toMatchObject({
-        exitCode: 1,
-        stderr: expect.stringContaining("services.api.build: "),
-      });
-    },
-  );
+    writeFileSync(join(directory, "compose.yml"), "services: { api: { build: . } }");
+    expect(await deploy(...flags)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("services.api.build: "),
+    });
+  });
 
   test("reports each unsupported build setting before building anything", async () => {
     const secrets = [{ source: "token", uid: "1" }, "stored", "absent"];

@@ -38,15 +38,13 @@ describe("image push", () => {
   });
 
   test("reports the cause when the image cannot be read", async () => {
-    const { run, docker, store } = await setUpImageTest();
+    const { run, docker } = await setUpImageTest();
     const getError = async (args: readonly string[], environment = {}) => (await run(args, { environment })).stderr;
     expect(await getError(["image", "push", "App"])).toContain('invalid image name "App"');
     expect(await getError(push, { PATH: "/nonexistent" })).toContain("install the docker CLI");
     expect(await getError(push, { TMPDIR: "/nonexistent" })).toContain("set TMPDIR to another directory");
     docker.write("selected", "none");
     expect(await getError(push)).toContain("from Docker at ssh://builder.test: No such image: app:latest");
-    store.isSupported = false;
-    expect(await getError(push)).toContain("has no image store: upgrade Skein");
   });
 
   test.each([

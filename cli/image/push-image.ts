@@ -23,7 +23,7 @@ interface PushRequest {
   readonly stack: string | undefined;
   /** The local images, one for each platform. Together they form the pushed image. */
   readonly images: readonly LocalImage[];
-  /** Requests that the tag moves only when a deploy is accepted. Older managers move it at once. */
+  /** Requests that the tag moves only when a deploy is accepted. */
   readonly defersTag?: boolean;
 }
 

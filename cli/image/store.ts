@@ -1,8 +1,7 @@
-import { requireRoute } from "../../client/compat/routes.ts";
 import type { ImageSummary } from "../../model/image/api.ts";
 import type { DaemonApi } from "../api/client.ts";
 
 /** Fetches the images in the cluster's image store that the caller may see. */
 export function listImages(api: DaemonApi, stack: string | undefined): Promise<readonly ImageSummary[]> {
-  return requireRoute(api.get("/skein/v1/images", { stack }), `the daemon at ${api.endpoint} has no image store`);
+  return api.get("/skein/v1/images", { stack });
 }

@@ -1,4 +1,3 @@
-import { explainUnknownValue } from "../../client/compat/unknown-value.ts";
 import type { IngressUpdateRequest } from "../../model/http/ingress.ts";
 import { command } from "../command.ts";
 import { stringFlag, stringListFlag } from "../flag.ts";
@@ -65,13 +64,10 @@ export const update = command({
       ProxyProtocol: values["proxy-protocol"],
       TrustedProxiesAdd: values["trusted-proxy-add"],
       TrustedProxiesRemove: values["trusted-proxy-rm"],
-      // An older leader rejects these fields even if they are empty.
-      DnsNamesAdd: values["dns-name-add"].length > 0 ? values["dns-name-add"] : undefined,
-      DnsNamesRemove: values["dns-name-rm"].length > 0 ? values["dns-name-rm"] : undefined,
+      DnsNamesAdd: values["dns-name-add"],
+      DnsNamesRemove: values["dns-name-rm"],
     };
-    const { Warnings } = await api
-      .post<{ readonly Warnings: readonly string[] }>("/skein/v1/ingress", { body })
-      .catch(explainUnknownValue('unknown ingress setting "DnsNames', "DNS names"));
+    const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/ingress", { body });
     for (const warning of Warnings) terminal.warn(`${warning}\n`);
     terminal.print("Ingress updated.\n");
     return 0;

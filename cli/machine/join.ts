@@ -1,7 +1,6 @@
-import { getFindingsIfSupported } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import type { Swarm } from "../../model/api/responses.ts";
-import type { Finding } from "../../model/network/doctor.ts";
+import type { DoctorReport, Finding } from "../../model/network/doctor.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
 import { addLabels, describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
@@ -53,8 +52,8 @@ export async function applyJoin(
   return cluster;
 }
 
-export function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
-  return getFindingsIfSupported(cluster.post("/skein/v1/doctor", { Nodes: nodeIds }));
+export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
+  return (await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })).Findings;
 }
 
 async function createCluster(session: Session, { steps: [first], isEncrypted }: JoinPlan): Promise<NodeApi> {

@@ -1,11 +1,10 @@
 import { ignoreNotFound } from "../../client/api/api.ts";
-import { getCopyKind } from "../../client/compat/copy-state.ts";
-import { getVolumesIfSupported } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { describeStandbyCopies } from "../../client/standby.ts";
 import { hasCurrentData } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { StandbyCopy } from "../../model/api/standby-responses.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, describeImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
@@ -119,9 +118,9 @@ async function removeNode(
 
 /** Describes the data and the tasks that would be lost by removing the node. */
 async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
-  const copies = await getVolumesIfSupported(api.get(`/skein/v1/volumes?node=${node.ID}`));
+  const copies = await api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`);
   const volumes = copies.filter(
-    (copy) => hasCurrentData(copy) && getCopyKind(copy) !== "outdated" && copy.Services.length > 0,
+    (copy) => hasCurrentData(copy) && copy.State !== "outdated" && copy.Services.length > 0,
   );
   const fix =
     node.Status.State === "down"

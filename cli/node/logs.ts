@@ -1,5 +1,4 @@
 import { ApiError, UnavailableError } from "../../client/api/api.ts";
-import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { waitFor } from "../../client/wait.ts";
 import type { NodeLogResponse } from "../../model/api/log-responses.ts";
 import { type Context, command } from "../command.ts";
@@ -36,12 +35,7 @@ export const logs = command({
       ...toSearchQuery(context, values),
       since: values.since && parseSinceFlag(values.since, context.now()),
     };
-    const first = await api.get<NodeLogResponse>(path, { ...query, tail: values.tail }).catch((error: unknown) => {
-      throw explainUnknownRoute(
-        error,
-        'a manager runs an older version of Skein: run "journalctl -u skeind" on the node',
-      );
-    });
+    const first = await api.get<NodeLogResponse>(path, { ...query, tail: values.tail });
     for (const line of first.Lines) terminal.printLine(line);
     return values.follow === true ? follow(context, path, { ...query, after: first.Cursor }) : 0;
   },

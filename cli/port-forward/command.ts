@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from "node:net";
-import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { type Context, command } from "../command.ts";
 import { stringFlag, uintFlag } from "../flag.ts";
@@ -76,11 +75,7 @@ function parsePortMapping(text: string): PortMapping {
 }
 
 async function checkAccess({ api }: Context, path: string, query: Readonly<Record<string, string>>): Promise<void> {
-  try {
-    await api.post(path, { query });
-  } catch (error) {
-    throw explainUnknownRoute(error, "the cluster does not support port forwarding: upgrade Skein on the managers");
-  }
+  await api.post(path, { query });
 }
 
 async function listen(server: Server, host: string, { local, remote }: PortMapping): Promise<number> {

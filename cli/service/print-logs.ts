@@ -1,6 +1,5 @@
 import { StringDecoder } from "node:string_decoder";
 import { type Api, ApiError, readChunks, UnavailableError } from "../../client/api/api.ts";
-import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { createFrameReader, type Frame, type LogLine, parseLogLine } from "../../client/service/log-frames.ts";
 import { escapeLine, escapeLogText, indentContinuationLines } from "../../client/text/escape.ts";
@@ -71,19 +70,12 @@ export async function printLogs(
     tail: values.tail ?? "all",
   };
   const printFrame = createFramePrinter(context, values, slots);
-  try {
-    if (values.follow === true && !isTty) {
-      for await (const frame of followFrames(context, path, query)) await printFrame(frame);
-      return;
-    }
-    const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrame);
-    for await (const chunk of readChunks(await context.api.stream(path, query, context.signal))) await print(chunk);
-  } catch (error) {
-    throw explainUnknownRoute(
-      error,
-      "a manager runs an older version of Skein without stack logs, --grep and --all: upgrade the managers first",
-    );
+  if (values.follow === true && !isTty) {
+    for await (const frame of followFrames(context, path, query)) await printFrame(frame);
+    return;
   }
+  const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrame);
+  for await (const chunk of readChunks(await context.api.stream(path, query, context.signal))) await print(chunk);
 }
 
 function createRawPrinter({ terminal }: Context): (chunk: Buffer) => Promise<void> {

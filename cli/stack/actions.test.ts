@@ -29,27 +29,30 @@ async function run(...args: string[]): Promise<readonly string[]> {
 }
 
 /** Without `hasOrder`, the specs are those that older versions created for the file with `depends_on`. */
-function writeFile(hasOrder = true, image = "app:1"): void {
-  const after = (name: string): object => (hasOrder ? { depends_on: [name] } : {});
+function writeFile(hasOrder = true, image = "app:1", isAtOnce = false): void {
+  const after = (name: string, deploy = {}): object => {
+    if (!hasOrder) return { deploy };
+    return isAtOnce
+      ? { deploy: { ...deploy, labels: { [dependsOnLabel]: name === "migrate" ? "db,migrate" : name } } }
+      : { deploy, depends_on: [name] };
+  };
   const services = {
     app: { image, ...after("migrate") },
     db: { image: "db:1" },
-    migrate: { image: "app:1", deploy: { mode: "replicated-job" }, ...after("db") },
+    migrate: { image: "app:1", ...after("db", { mode: "replicated-job" }) },
     proxy: { image: "proxy:1", ...after("app") },
   };
   writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
 }
 
 async function deploy(hasOrder = true, image = "app:1"): Promise<void> {
-  writeFile(hasOrder, image);
-  // With an older manager, a detached deploy creates all services while the job is still running.
-  cluster.describeManager({ hasStackRevisions: false });
+  // Only record the order, so that all services are created while the job is still running.
+  writeFile(hasOrder, image, true);
   await run("stack", "deploy", "-d", "--resolve-image=never", "shop");
 }
 
 async function deployRevision(): Promise<void> {
   writeFile();
-  cluster.describeManager({ hasStackRevisions: true });
   await run("stack", "deploy", "--resolve-image=never", "shop");
 }
 
@@ -57,6 +60,16 @@ const getService = (key: string) => cluster.world.state.serviceByName(`shop_${ke
 const listTaskIds = (): readonly string[] => [...cluster.world.state.tasks()].map(({ id }) => id).toSorted();
 const completeJob = (): void => cluster.play("report shop_migrate.m1a=complete");
 const skipped = "Skipping service shop_migrate: the job has finished";
+
+test("creates each service after its dependencies are running, and waits for all services", async () => {
+  const services = { web: { image: "web", depends_on: ["db"] }, db: { image: "db" } };
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+  const { stdout } = await tryRun("stack", "deploy", "--resolve-image=never", "shop");
+  expect(stdout).toMatch(
+    /Creating network shop_default\n[\s\S]*Creating service shop_db\n[\s\S]*Creating service shop_web\n/,
+  );
+  expect(stdout).toMatch(/All 2 services converged\n$/);
+});
 
 test("stops dependents first and starts them last, and neither they nor a deploy rerun a completed job", async () => {
   await deploy();
@@ -164,27 +177,23 @@ test("fails for a viewer, for another stack's deployer, and for a restart of a s
   expect((await tryRun("stack", "restart", "shop")).stderr).toContain("skein stack start shop");
 });
 
-test.each([
-  ["deploy --resolve-image=never", "deployed"],
-  ["start", "started"],
-])("names the remaining services when `stack %s` is interrupted while a dependency starts", async (line, verb) => {
+test("names the remaining services when `stack start` is interrupted while a dependency starts", async () => {
   await deploy();
   await run("stack", "stop", "-d", "shop");
   cluster.pauseTasks();
-  if (verb === "deployed") await run("stack", "rm", "shop");
   const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
-  const { exitCode, stderr } = await skein(["stack", ...line.split(" "), "shop"], options);
-  const hint = `Interrupted. Services not ${verb}: shop_migrate, shop_app, shop_proxy. To continue, run the command again.`;
+  const { exitCode, stderr } = await skein(["stack", "start", "shop"], options);
+  const hint =
+    "Interrupted. Services not started: shop_migrate, shop_app, shop_proxy. To continue, run the command again.";
   expect([exitCode, stderr]).toEqual([130, expect.stringContaining(hint)]);
 });
 
-test("reports that pruning is unfinished when `stack deploy --prune` to an older manager is interrupted", async () => {
-  cluster.describeManager({ hasStackRevisions: false });
-  writeFileSync(join(directory, "compose.yml"), "services: { db: { image: db } }");
+test("says that the deploy continues when `stack deploy` is interrupted while a dependency starts", async () => {
+  writeFile();
   cluster.pauseTasks();
   const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
-  const { stderr } = await skein(["stack", "deploy", "--resolve-image=never", "--prune", "shop"], options);
-  expect(stderr).toContain("To finish pruning, run the command again.");
+  const { exitCode, stderr } = await skein(["stack", "deploy", "--resolve-image=never", "shop"], options);
+  expect([exitCode, stderr]).toEqual([130, expect.stringMatching(/continues in the background.*shop_app/)]);
 });
 
 const create = (name: string, ...labels: string[]): void =>

@@ -101,18 +101,7 @@ test("concurrent deploys of different files leave the services matching one of t
     const outcomes = await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory)));
     expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
     for (const name of ["shop_web", "shop_api"]) expect(describeDeployed(name)).toMatch(/^(:1 1|:2 2)$/);
-    if (!Cluster.hasOlderManager) expect(describeDeployed("shop_web")).toBe(describeDeployed("shop_api"));
-  }
-});
-
-test("concurrent deploys to an older manager warn when one overwrites the other's change", async () => {
-  cluster.describeManager({ hasStackRevisions: false });
-  const directories = [checkout("1", "1", "same"), checkout("2", "2", "same")];
-  for (let round = 0; round < 2; round += 1) {
-    const outcomes = await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory)));
-    expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
-    const output = outcomes.map(({ stderr }) => stderr).join("");
-    expect(output).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
+    expect(describeDeployed("shop_web")).toBe(describeDeployed("shop_api"));
   }
 });
 
@@ -138,9 +127,7 @@ describe("a deploy that waits for a dependency", () => {
     await cluster.pauseUntilServiceExists("shop_db");
     expect(await deployWithSkein(ordered("b", "2"))()).toMatchObject(success);
     cluster.runTasks();
-    const stderr = Cluster.hasOlderManager
-      ? "service shop_web was created by a concurrent deploy and was left unchanged\n"
-      : expect.stringContaining("superseded by revision 2");
+    const stderr = expect.stringContaining("superseded by revision 2");
     expect(await early).toMatchObject({ exitCode: 1, stderr });
     expect(describeDeployed("shop_web")).toBe(":2 ");
   });

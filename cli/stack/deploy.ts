@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import type { Api } from "../../client/api/api.ts";
 import { convertLocalMounts, listLocalMounts } from "../../client/compose/convert/local-mounts.ts";
 import { checkStack } from "../../client/compose/convert/validate-stack.ts";
@@ -117,8 +116,7 @@ async function resolveLocalMounts({ api }: Context, loaded: LoadResult, stack: s
   const mounts = listLocalMounts(loaded.compose);
   if (mounts.length === 0) return loaded;
   await requireManager(api, stack);
-  // A daemon that is reached through a Unix socket normally runs on this computer.
-  const nodePaths = await findNodePaths(api, mounts, (path) => api.endpoint.startsWith("unix:") && existsSync(path));
+  const nodePaths = await findNodePaths(api, mounts);
   const state = { ...(await readMountState(api, stack)), nodePaths };
   return convertLocalMounts(loaded, { stack, state, project: openProjectFiles(loaded.directory) });
 }

@@ -78,7 +78,6 @@ test("a dry run predicts the outcome of a deploy", async () => {
     "keep network shop_default",
     "create config shop_site.3: new content",
     // The history keeps the first version.
-    ...(Cluster.hasOlderManager ? ["remove config shop_site: superseded by newer versions"] : []),
   ]);
   expect(await deploy({ ...other, networks: { default: { internal: true } } }, "--dry-run")).toContain(
     "keep network shop_default: differs from the file, but networks cannot be changed",

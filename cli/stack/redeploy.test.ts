@@ -174,12 +174,9 @@ describe("--prune", () => {
   test("removes the networks, secrets and configs that no revision needs, as --dry-run predicts", async () => {
     await deploy("skein", before);
     const plan = await deploy("skein", after, "--prune", "--dry-run");
-    expect(plan.match(/^remove .*/gm)).toEqual([
-      "remove network shop_back: unused",
-      ...(Cluster.hasOlderManager ? ["remove secret shop_key: unused", "remove config shop_extra: unused"] : []),
-    ]);
+    expect(plan.match(/^remove .*/gm)).toEqual(["remove network shop_back: unused"]);
     await deploy("skein", after, "--prune");
-    const rollbackFiles = Cluster.hasOlderManager ? [] : ["shop_extra", "shop_key"];
+    const rollbackFiles = ["shop_extra", "shop_key"];
     expect(names()).toEqual([...rollbackFiles, "shop_front", "shop_site", "shop_site.2"].sort());
     for (let version = 2; version <= 12; version += 1)
       await deploy(
@@ -244,8 +241,7 @@ describe("after an update of 2 replicas has failed", () => {
     [3, "may resume the paused update", "paused"],
     [0, "ends the paused update", "completed"],
   ])("previews a deploy of %i replicas: %s", async (replicas, detail, state) => {
-    // Unlike the client, the managers know that the update stays paused.
-    const isKnownToFail = state === "paused" && !Cluster.hasOlderManager;
+    const isKnownToFail = state === "paused";
     const expected = isKnownToFail ? "change service shop_web: replicas 2 → 3\n" : detail;
     expect(await deploy("skein", file("app:2", replicas), "--dry-run")).toContain(expected);
     const deployed = deploy("skein", file("app:2", replicas));

@@ -222,12 +222,3 @@ describe("stack rollback", () => {
     expect(await run(`stack rollback --to ${number} shop`)).toMatchObject({ exitCode: 1, stderr });
   });
 });
-
-test("rejects --atomic and rollbacks, but deploys, while a manager is older", async () => {
-  cluster.describeManager({ hasStackRevisions: false });
-  const rejected = { exitCode: 1, stdout: "", stderr: expect.stringContaining("upgrade Skein on all managers") };
-  expect(await deploy(1, "--atomic")).toEqual(rejected);
-  expect(await deploy(1, "-d -m note")).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("not recorded") });
-  expect(await run("stack rollback shop")).toEqual(rejected);
-  expect(getImages()).toBe("api:1,web:1");
-});

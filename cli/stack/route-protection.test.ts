@@ -128,9 +128,6 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
         "shop",
       );
       history.push(`${stdout}${stderr}failing: ${failing}`);
-      // A service that has rolled back may have restored a route that was public before.
-      if (Cluster.hasOlderManager && exitCode === 0 && !names.includes(failing.slice("shop_".length)))
-        guarded = intended;
       // A detached deploy also reports the injected failure if the revision has already ended.
       const causes = new RegExp(`failed to move the protected route|service ${failing} did not converge`);
       if (exitCode !== 0) expect(stderr).toMatch(causes);

@@ -75,7 +75,7 @@ test("updates a route to use the newest version of a config", async () => {
   await deploy(createFile("three"), "--prune");
   expect(getLabels()?.["skein.http.maintenance"]).toBe("config:shop_page.3");
   expect([...cluster.world.state.configs()].map(({ spec }) => spec.Name).sort()).toEqual([
-    ...(Cluster.hasOlderManager ? [] : ["shop_page"]),
+    "shop_page",
     "shop_page.2",
     "shop_page.3",
   ]);
@@ -98,7 +98,7 @@ test("prunes a secret only when no route uses it", async () => {
     "skein.http.host: a.test, skein.http.port: 80, skein.http.tls: internal, skein.http.auth: 'secret:shop_users'";
   const { stdout, stderr } = await deploy(`services: {web: {image: shop, deploy: {labels: {${labels}}}}}`, "--prune");
   expect({ removed: stdout.match(/^Removing (secret|config) .*/gm), stderr }).toEqual({
-    removed: Cluster.hasOlderManager ? ["Removing config shop_page"] : null,
+    removed: null,
     stderr: "",
   });
 });
@@ -245,7 +245,7 @@ test("warns if the old name of a renamed service still has the route, unless the
   await deploy(createFile("one"));
   const renamed = createFile("one").replace("web:", "site:");
   const { stderr } = await deploy(renamed);
-  expect(stderr.includes("requests for admin.test/ui instead of shop_site")).toBe(!Cluster.hasOlderManager);
+  expect(stderr.includes("requests for admin.test/ui instead of shop_site")).toBe(true);
   expect((await deploy(renamed, "--prune")).stderr).not.toContain("instead of");
 });
 
@@ -418,22 +418,7 @@ test("reserves a new protected path before it creates a public route that the pa
 test("creates no reservation when a protected route only changes its restrictions", async () => {
   await deploy(createSplitStack("intranet"));
   const { stdout, stderr } = await deploy(createSplitStack("intranet").replace("10.0.0.0/8", "192.0.2.0/24"));
-  const unchanged = Cluster.hasOlderManager ? ["Updating service shop_web"] : [];
-  expect([listSteps(stdout), stderr]).toEqual([[...unchanged, "Updating service shop_intranet"], ""]);
-});
-
-test("keeps a reservation after a failed deploy, until a deploy creates the protected route", async () => {
-  cluster.describeManager({ hasStackRevisions: false });
-  const broken = createSplitStack("intranet").replace("allow:", "forward-auth: missing/, allow:");
-  for (const flags of [[], ["--prune"]]) {
-    const { exitCode, stderr } = await deploy(broken, ...flags);
-    expect([exitCode, stderr]).toEqual([1, expect.stringContaining("a.test/admin with the maintenance page")]);
-    expect(listServices()).toEqual(["shop_intranet-skein-reserved", "shop_web"]);
-  }
-  expect((await run("stack", "export", "shop")).stdout).not.toContain("reserved");
-  cluster.describeManager({ hasStackRevisions: !Cluster.hasOlderManager });
-  await deploy(createSplitStack("intranet"));
-  expect(listServices()).toEqual(["shop_intranet", "shop_web"]);
+  expect([listSteps(stdout), stderr]).toEqual([["Updating service shop_intranet"], ""]);
 });
 
 test("removes its reservation if the managers reject a deploy before any service has changed", async () => {
@@ -441,10 +426,7 @@ test("removes its reservation if the managers reject a deploy before any service
   const { exitCode, stdout, stderr } = await deploy(
     createSplitStack("intranet").replaceAll("port: 80", "port: 80, forward-auth: missing/"),
   );
-  expect([exitCode, stdout.includes("Creating service shop_intranet-skein-reserved")]).toEqual([
-    1,
-    Cluster.hasOlderManager,
-  ]);
+  expect([exitCode, stdout.includes("Creating service shop_intranet-skein-reserved")]).toEqual([1, false]);
   expect(stderr).not.toContain("maintenance page");
   expect(listServices()).toEqual(["shop_web"]);
 });
@@ -470,7 +452,7 @@ test.each([
 test("warns if a deploy leaves a protected path to a public route", async () => {
   await deploy(combinedStack);
   const { stderr: warning } = await deploy(createStack(createService("web", publicRoute)));
-  expect(warning).toContain(`now serves a.test/admin: ${Cluster.hasOlderManager ? "" : "if the path must stay"}`);
+  expect(warning).toContain(`now serves a.test/admin: if the path must stay`);
 });
 
 test("removes a stack's public route before the protected path within it", async () => {

@@ -1,5 +1,4 @@
 import type { Api } from "../../client/api/api.ts";
-import { requireRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import type { Info, JoinTokenResponse, Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
@@ -80,8 +79,5 @@ function parseLabel(text: string): readonly [key: string, value: string] {
 }
 
 function createToken(api: Api, body: object): Promise<JoinTokenResponse> {
-  return requireRoute(
-    api.post("/skein/v1/join-tokens", { body }),
-    "the cluster does not support join tokens with labels or an expiry",
-  );
+  return api.post("/skein/v1/join-tokens", { body });
 }

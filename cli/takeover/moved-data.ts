@@ -1,4 +1,3 @@
-import { getCopyKind } from "../../client/compat/copy-state.ts";
 import { isCurrentCopy } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
@@ -32,7 +31,7 @@ export function locateData(spec: ServiceSpec, replicas: readonly Replica[], copi
       const usedNodeIds = replicas.flatMap((other, at) => (volumeNames[at]?.includes(name) ? other.nodeId : []));
       const others = all.filter((copy) => isCurrent(copy) && !usedNodeIds.includes(copy.NodeID));
       // An old copy is deleted some time after a move.
-      const isOutdated = own === undefined ? others.length > 0 : !isCurrentCopy(own) || getCopyKind(own) === "outdated";
+      const isOutdated = own === undefined ? others.length > 0 : !isCurrentCopy(own) || own.State === "outdated";
       return { name, isOutdated, own, otherNodeIds: others.map(({ NodeID }) => NodeID) };
     });
     const outdated = volumes.find(({ isOutdated }) => isOutdated);
@@ -49,7 +48,7 @@ export function locateData(spec: ServiceSpec, replicas: readonly Replica[], copi
 }
 
 function isCurrent(copy: VolumeCopy): boolean {
-  return ["current", "chosen", "unconfirmed"].includes(getCopyKind(copy)) && copy.Content !== "remote";
+  return ["current", "chosen", "unconfirmed"].includes(copy.State) && copy.Content !== "remote";
 }
 
 export function listVolumeNames(

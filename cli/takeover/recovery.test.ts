@@ -578,8 +578,15 @@ describe("takeover back", () => {
   });
 
   describe("after a volume move", () => {
-    const createCopy = (Name: string, Hostname: string, Stale = false) =>
-      ({ Name, Hostname, NodeID: `skein${Hostname}`, Stale, Content: "data", Services: [] }) as const;
+    const createCopy = (Name: string, Hostname: string, isOld = false) =>
+      ({
+        Name,
+        Hostname,
+        NodeID: `skein${Hostname}`,
+        State: isOld ? "old" : "current",
+        Content: "data",
+        Services: [],
+      }) as const;
 
     async function createMovedWorld(volume: string, task = {}): Promise<FakeTakeover> {
       const world = new FakeTakeover();

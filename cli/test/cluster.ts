@@ -16,8 +16,6 @@ import type { Outcome } from "./session.ts";
 
 /** The real API on top of an in-memory leader, so that state persists between commands. */
 export class Cluster {
-  /** Whether the manager of a new cluster lacks stack revisions. */
-  static hasOlderManager = false;
   readonly #script = new ScenarioRunner();
   readonly world: TestLeader = this.#script.world;
   /** Whether tasks start as soon as they are created. */
@@ -42,7 +40,6 @@ export class Cluster {
       },
     });
     endpoint.node.route = () => ({ kind: "leader", manager });
-    this.describeManager({ hasStackRevisions: !Cluster.hasOlderManager });
   }
 
   get host(): string {
@@ -57,9 +54,9 @@ export class Cluster {
     return this.#endpoint.stop();
   }
 
-  /** Lets the manager report a running proxy that supports route options. */
+  /** Lets the manager report a running proxy. */
   enableProxy(): void {
-    this.describeManager({ proxy: {}, hasRouteOptions: true });
+    this.describeManager({ proxy: {} });
   }
 
   /** Sets the registry's response for every image. */

@@ -102,14 +102,6 @@ describe("waiting for convergence", () => {
     stub.state.updateStatus = { State: "paused", Message: "old", StartedAt: "2026-01-01T00:00:00Z" };
     expect(await run("service", "scale", "web=2")).toMatchObject({ exitCode: 0 });
   });
-
-  test("`stack deploy` waits for all services in the stack", async () => {
-    const { exitCode, stdout } = await run("stack", "deploy", "-c", "counter.yml", "counter");
-    expect(exitCode).toBe(0);
-    expect(stdout).toContain("Creating network counter_backend\n");
-    expect(stdout).toContain("counter_web: 3/3 running\n");
-    expect(stdout).toMatch(/All 3 services converged\n$/);
-  });
 });
 
 describe("request order", () => {
@@ -148,17 +140,6 @@ describe("request order", () => {
     expect((await run("swarm", "unlock-key", "--rotate", "-q")).stdout).toMatch(/^SWMKEY-1-k+\n$/);
     const [, , update = ""] = stub.requests.map(({ call }) => call);
     expect(update).toBe(updateSwarm.replace("UnlockKey=false", "UnlockKey=true"));
-  });
-
-  test("`stack deploy` creates networks, secrets and configs before services", async () => {
-    const environment = { FROM_SHELL: "x", HOME: "/home/user" };
-    await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
-    const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
-    const kinds = ["networks", "networks", "secrets", "configs", "services", "services", "services"];
-    const writes = calls.filter((call) => /^(POST|DELETE)/.test(call));
-    expect(writes).toEqual(kinds.map((kind) => `POST /${kind}/create`));
-    const checks = calls.slice(0, calls.indexOf("POST /networks/create"));
-    expect(checks).toEqual(expect.arrayContaining(["GET /info", "GET /networks/back"]));
   });
 });
 

@@ -1,3 +1,5 @@
+import type { Json } from "./stub-state.ts";
+import type { StackDeployRequest } from "../../model/stack/api.ts";
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -71,15 +73,9 @@ describe("skein matches docker's recorded requests", () => {
       const outcome = await skein(args, { host: stub.host, directory, environment });
       expect(outcome).toMatchObject({ exitCode: 0 });
     });
-    // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
-    const isPruned = ({ call }: RecordedRequest): boolean =>
-      line.args.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
-    // Only skein sends the DNS names of the file: see client/compose/compat/origin-query.ts.
-    const withoutNames = (request: RecordedRequest): RecordedRequest => ({
-      ...request,
-      call: request.call.replace(/stackNames=[^&]*&?/, "").replace(/\?$/, ""),
-    });
-    expect(sent.filter((request) => !isPruned(request)).map(withoutNames)).toEqual(golden[name]);
+    const recorded = golden[name] ?? [];
+    if (line.args[0] === "stack" && line.args[1] === "deploy") expectSameObjects(sent, recorded);
+    else expect(sent).toEqual(recorded);
   });
 });
 
@@ -96,6 +92,23 @@ describe.runIf(hasDocker)("docker still matches the recorded requests", () => {
     expect(sent).toEqual(golden[name]);
   });
 });
+
+/** Skein sends a stack in one request, and the managers resolve the IDs. Docker sends a request for each object. */
+function expectSameObjects(sent: readonly RecordedRequest[], recorded: readonly RecordedRequest[]): void {
+  expect(sent.map(({ call }) => call)).toEqual([expect.stringMatching(/^POST \/skein\/v1\/stacks\/\w+\/deploy$/)]);
+  const { Networks, Secrets, Configs, Services, Prune } = sent[0]?.body as StackDeployRequest<Json, Json>; // Skein's request.
+  const list = (kind: string): readonly unknown[] =>
+    recorded
+      .filter(({ call }) => call.startsWith(`POST /${kind}/`))
+      .map(({ body }) => JSON.parse(JSON.stringify(body, (key, value) => (/^(Secret|Config)ID$/.test(key) ? "" : value))));
+  // Docker omits the networks that already exist.
+  expect(Networks).toEqual(expect.arrayContaining([...list("networks")]));
+  for (const [kind, objects = []] of Object.entries({ secrets: Secrets, configs: Configs, services: Services?.map(({ Spec }) => Spec) })) {
+    expect(objects).toHaveLength(list(kind).length);
+    for (const object of list(kind)) expect(objects).toContainEqual(object);
+  }
+  expect(Prune).toBe(recorded.some(({ call }) => call.startsWith("DELETE")));
+}
 
 async function recordWrites(line: CommandLine, runLine: (args: readonly string[]) => Promise<void>) {
   for (const args of line.before ?? []) await runLine(args);

@@ -109,6 +109,9 @@ function handleRequest(request: StubRequest, rows: Rows): StubResponse {
       return handleServices(request, rows, name, verb);
     case "skein":
       if (name === "v1" && verb === "audit") return ok(auditEntries);
+      if (request.path.endsWith("/whoami")) return ok({ Role: "admin" });
+      if (request.path.endsWith("/v1/images")) return ok([]);
+      if (request.path.endsWith("/deploy")) return handleDeploy(request, rows);
       if (request.path.endsWith("/outage")) return ok(outage);
       if (request.path.endsWith("/usage/tasks")) return ok([taskUsage]);
       return request.path.endsWith("/explain")
@@ -128,6 +131,20 @@ function handleRequest(request: StubRequest, rows: Rows): StubResponse {
     default:
       return notFound("page");
   }
+}
+
+/** Stores a stack's objects at once, without a revision. Tests of the deploy's steps need the cluster in cluster.ts. */
+function handleDeploy(request: StubRequest, rows: Rows): StubResponse {
+  const body = request.body as Readonly<Record<string, readonly Row[]>>; // The cast matches `StackContent`.
+  const specs = (body["Services"] ?? []).map(({ Spec }) => Spec as Row); // The cast matches `StackServiceRequest`.
+  const objects = { network: body["Networks"], secret: body["Secrets"], config: body["Configs"], service: specs };
+  const Changes = Object.entries(objects).flatMap(([Kind, list = []]) =>
+    list.map((spec) => {
+      if (!body["DryRun"]) handleRequest({ ...request, path: `/${Kind}s/create`, body: spec }, rows);
+      return { Kind, Name: spec["Name"] ?? "", Effect: "create", Details: [] };
+    }),
+  );
+  return ok({ Unchanged: false, Changes, Warnings: [] });
 }
 
 const taskUsage = {

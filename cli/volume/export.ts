@@ -1,6 +1,5 @@
 import { pipeline } from "node:stream/promises";
 import { readChunks } from "../../client/api/api.ts";
-import { requireRoute } from "../../client/compat/routes.ts";
 import { CliError } from "../../client/error.ts";
 import { command } from "../command.ts";
 import { stringFlag } from "../flag.ts";
@@ -23,10 +22,7 @@ export const exportVolume = command({
   run: async ({ api, terminal, signal }, values, [name = ""]) => {
     const query = { node: requireNode(values.node, usage) };
     if (terminal.isInteractive) throw new CliError("cannot write an archive to a terminal: redirect standard output");
-    const archive = await requireRoute(
-      api.stream(`${getVolumePath(name)}/export`, query, signal),
-      "this cluster cannot export volumes",
-    );
+    const archive = await api.stream(`${getVolumePath(name)}/export`, query, signal);
     await pipeline(readChunks(archive), process.stdout, { end: false });
     return 0;
   },

@@ -1,4 +1,3 @@
-import { explainUnknownRoute } from "../../client/compat/routes.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { ChangePreview } from "../../model/api/volume-responses.ts";
 import { type Context, createUsageError } from "../command.ts";
@@ -14,11 +13,7 @@ export function getVolumePath(name: string): string {
 
 /** Returns the effects of a change to the object at `path`. Throws if the managers would reject the change. */
 export async function fetchEffects({ api }: Context, path: string, query: CopyQuery): Promise<readonly string[]> {
-  try {
-    return (await api.post<ChangePreview>(`${path}/preview`, { query })).Effects;
-  } catch (error) {
-    throw explainUnknownRoute(error, "this cluster cannot preview the command: upgrade Skein on the managers");
-  }
+  return (await api.post<ChangePreview>(`${path}/preview`, { query })).Effects;
 }
 
 export function formatEffects(effects: readonly string[]): readonly string[] {

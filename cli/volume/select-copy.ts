@@ -98,7 +98,7 @@ async function postVolumeDecisions(
       effects.push(...(await fetchEffects(context, getVolumePath(name), { ...query, action })));
     } catch (error) {
       if (isDryRun === true || !(error instanceof CliError)) throw error;
-      // Older managers have no preview, and one rejected volume does not stop the changes to the other volumes.
+      // One rejected volume does not stop the changes to the other volumes.
       effects.push(`try to ${action} volume ${name} on ${query["node"]} (${error.message})`);
     }
   }

@@ -1,12 +1,13 @@
 import { formatAge } from "../../base/duration.ts";
 import { describeStorageInUse, getStorageName } from "../../base/standby-storage.ts";
 import type { Api, Query } from "../../client/api/api.ts";
-import { getIfSupported, listStandbys, requireRoute } from "../../client/compat/routes.ts";
+import { getIfAllowed } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { isOnNode } from "../../client/standby.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import type { StandbyCopy } from "../../model/api/standby-responses.ts";
+import type { StandbyStatus } from "../../model/api/volume-responses.ts";
 
 /* The standby copies in `volume ls` and `volume rm`. Kept copies and snapshots appear under their Docker volume's name. */
 
@@ -18,9 +19,10 @@ export async function listStandbyRows(
   api: Api,
   { node, withSize }: { readonly node: string | undefined; readonly withSize: boolean },
 ): Promise<readonly Row[]> {
-  const copies = (await getIfSupported<readonly StandbyCopy[]>(api, path, { size: `${withSize}` })) ?? [];
-  // The statuses add the copies that are incomplete, and all copies if the manager runs an older version.
-  const otherRows = (await listStandbys(api)).flatMap(({ Volumes, Target, Copy, ServiceName: Services }) => {
+  const copies = (await getIfAllowed<readonly StandbyCopy[]>(api, path, { size: `${withSize}` })) ?? [];
+  // The statuses add the copies that are incomplete.
+  const statuses = (await getIfAllowed<readonly StandbyStatus[]>(api, "/skein/v1/standbys")) ?? [];
+  const otherRows = statuses.flatMap(({ Volumes, Target, Copy, ServiceName: Services }) => {
     if (Target === undefined || copies.some(({ ID }) => ID === Copy?.ID)) return [];
     const Age = Copy === undefined ? "N/A" : formatAge(Copy.AgeSeconds * 1_000);
     const Status = Copy === undefined ? "standby (incomplete)" : `standby (${Age} old)`;
@@ -56,10 +58,7 @@ function formatNames({ Volumes }: StandbyCopy): string {
 }
 
 export function fetchStandbyCopies(api: Api, query: Query = {}): Promise<readonly StandbyCopy[]> {
-  return requireRoute(
-    api.get<readonly StandbyCopy[]>(path, query),
-    "this cluster cannot select or remove standby copies",
-  );
+  return api.get<readonly StandbyCopy[]>(path, query);
 }
 
 /** Returns the description of a kept copy, and the function that removes it. Throws for any other copy. */

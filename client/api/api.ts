@@ -71,3 +71,13 @@ export async function ignoreNotFound<Body>(request: Promise<Body>): Promise<Body
     throw error;
   }
 }
+
+/** Reads optional details. Returns undefined if the caller may not read them, or if they do not exist. */
+export async function getIfAllowed<Body>(api: Api, ...request: Parameters<Api["get"]>): Promise<Body | undefined> {
+  try {
+    return await api.get<Body>(...request);
+  } catch (error) {
+    if (error instanceof ApiError && [403, 404].includes(error.status)) return undefined;
+    throw error;
+  }
+}

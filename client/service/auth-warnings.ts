@@ -44,7 +44,7 @@ function listUsers(route: RouteSummary, isAffected: (service: string) => boolean
   ];
 }
 
-/** Returns undefined on failure. Older managers have no routes, and the removal reports any other error itself. */
+/** Returns undefined on failure. The removal reports the error itself. */
 async function listRoutes({ api }: ClientContext): Promise<readonly RouteSummary[] | undefined> {
   try {
     return await api.get<readonly RouteSummary[]>("/skein/v1/routes");

@@ -4,7 +4,6 @@ import { failureLogLines } from "../../base/failure-log.ts";
 import type { HealthOutputResponse } from "../../model/api/log-responses.ts";
 import type { Task } from "../../model/api/responses.ts";
 import { ApiError, readChunks } from "../api/api.ts";
-import { isUnknownRoute } from "../compat/routes.ts";
 import type { ClientContext } from "../context.ts";
 import { escapeLine } from "../text/escape.ts";
 import { createFrameReader } from "./log-frames.ts";
@@ -21,11 +20,7 @@ export async function describeTaskOutput(context: ClientContext, taskId: string)
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]);
   const describeError = (subject: string) => (error: unknown) => {
     if (context.signal.aborted) throw error;
-    const reason = isUnknownRoute(error)
-      ? "a manager runs an older version of Skein"
-      : error instanceof ApiError
-        ? error.reason
-        : getErrorMessage(error);
+    const reason = error instanceof ApiError ? error.reason : getErrorMessage(error);
     return `  failed to read ${subject}: ${escapeLine(reason.trim())}\n`;
   };
   const describeHealth = async (): Promise<string> => {

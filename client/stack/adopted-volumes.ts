@@ -1,7 +1,6 @@
 import type { VolumeDetails } from "../../model/api/volume-responses.ts";
-import { type Api, ignoreNotFound } from "../api/api.ts";
+import { type Api, getIfAllowed, ignoreNotFound } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
-import { getIfSupported } from "../compat/routes.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Deployment } from "./request.ts";
@@ -19,7 +18,7 @@ export async function listAdoptedVolumeWarnings(
   const added = services
     .flatMap(({ spec }) => listMounts(spec))
     .filter(({ Type, Source }) => Type === "volume" && Source && !Source.includes("{{") && !known.has(Source));
-  const all = added.length === 0 ? undefined : await getIfSupported<VolumeDetails["Copies"]>(api, "/skein/v1/volumes");
+  const all = added.length === 0 ? undefined : await getIfAllowed<VolumeDetails["Copies"]>(api, "/skein/v1/volumes");
   if (all === undefined) return [];
   const checks = [...Map.groupBy(added, ({ Source = "" }) => Source)].map(async ([name, mounts]) => {
     if (all.some(({ Name }) => Name === name))

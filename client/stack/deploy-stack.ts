@@ -14,12 +14,13 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const deployment = await prepareDeployment(context, request);
   if (options.strict === true) await submitDeployment(context, deployment, { isDryRun: true });
   const response = await submitDeployment(context, deployment, { isDryRun: false });
-  if (response !== undefined) request.onAccepted?.();
+  request.onAccepted?.();
   printLostSettings(context, deployment);
-  const exitCode =
-    response === undefined
-      ? await (await import("../compose/compat/deploy.ts")).deployFromClient(context, deployment)
-      : await followRevision(context, { stack, options, isNewStack: deployment.existing.length === 0 }, response);
+  const exitCode = await followRevision(
+    context,
+    { stack, options, isNewStack: deployment.existing.length === 0 },
+    response,
+  );
   if (exitCode === 0) for (const line of formatStackUrls(stack, compose)) context.terminal.printLine(line);
   return exitCode;
 }

@@ -1,7 +1,6 @@
 import type { Info, Service, Task, Whoami } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
-import { getIfSupported } from "../compat/routes.ts";
 import type { MountState } from "../compose/convert/local-mounts.ts";
 import type { Volume } from "../compose/schema/volume.ts";
 import { listStackServices } from "./services.ts";
@@ -32,20 +31,16 @@ async function listMissingSourceErrors(api: Api, { ID, Spec }: Service): Promise
 
 /**
  * Returns the sources that the only node of the cluster can mount. Returns undefined if the cluster has several nodes or
- * the caller may not use bind mounts. `guess` is used for daemons that cannot check a path.
+ * the caller may not use bind mounts.
  */
-export async function findNodePaths(
-  api: Api,
-  mounts: readonly Volume[],
-  guess: (path: string) => boolean,
-): Promise<ReadonlySet<string> | undefined> {
+export async function findNodePaths(api: Api, mounts: readonly Volume[]): Promise<ReadonlySet<string> | undefined> {
   if ((await api.get<Info>("/info")).Swarm.Nodes !== 1) return undefined;
-  const caller = await getIfSupported<Whoami>(api, "/skein/v1/access/whoami");
-  if (caller !== undefined && caller.Role !== "admin" && !caller.Privileged) return undefined;
+  const caller = await api.get<Whoami>("/skein/v1/access/whoami");
+  if (caller.Role !== "admin" && !caller.Privileged) return undefined;
   const paths = new Set<string>();
   for (const { source: path = "", bind } of mounts) {
-    const response = await getIfSupported<{ readonly Exists: boolean }>(api, "/skein/v1/host-path", { path });
-    if (bind?.create_host_path === true || (response?.Exists ?? guess(path))) paths.add(path);
+    const { Exists } = await api.get<{ readonly Exists: boolean }>("/skein/v1/host-path", { path });
+    if (bind?.create_host_path === true || Exists) paths.add(path);
   }
   return paths;
 }

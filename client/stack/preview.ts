@@ -13,10 +13,7 @@ export async function previewStack(context: ClientContext, request: StackRequest
   const deployment = await prepareDeployment(context, request);
   const { stack, plan, services, existing, orphans, pruned } = deployment;
   const response = await submitDeployment(context, deployment, { isDryRun: true });
-  const changes =
-    response === undefined
-      ? await (await import("../compose/compat/preview.ts")).previewFromClient(context, deployment)
-      : toStackChanges(response.Changes, existing);
+  const changes = toStackChanges(response.Changes, existing);
   const orphanChanges = orphans
     .filter(({ Spec }) => !changes.some(({ kind, name }) => kind === "service" && name === Spec.Name))
     .map(

@@ -39,7 +39,7 @@ export interface StackRequest {
   readonly builtImages?: ReadonlyMap<string, BuiltImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
-  /** Called once the deploy no longer depends on this client. With older managers, it is never called. */
+  /** Called once the deploy no longer depends on this client. */
   readonly onAccepted?: () => void;
 }
 

@@ -1,26 +1,14 @@
 import type { StackDeployResponse, StackRevisionSummary } from "../../model/stack/api.ts";
-import { type Api, ignoreNotFound } from "../api/api.ts";
-import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
+import type { Api } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
-import { CliError } from "../error.ts";
 
 export function getStackPath(stack: string): string {
   return `/skein/v1/stacks/${encodeURIComponent(stack)}`;
 }
 
-/** Returns the stack's history, oldest first, or undefined if the managers are too old to keep a history. */
-export function findRevisions(api: Api, stack: string): Promise<readonly StackRevisionSummary[] | undefined> {
-  return ifRevisionsSupported(
-    ignoreNotFound(api.get<readonly StackRevisionSummary[]>(`${getStackPath(stack)}/revisions`)),
-  );
-}
-
-export async function listRevisions(api: Api, stack: string): Promise<readonly StackRevisionSummary[]> {
-  return (await findRevisions(api, stack)) ?? rejectOlderManagers("the stack history");
-}
-
-export function rejectOlderManagers(feature: string): never {
-  throw new CliError(`a manager runs a version that does not support ${feature}: upgrade Skein on all managers`);
+/** Returns the stack's history, oldest first. */
+export function listRevisions(api: Api, stack: string): Promise<readonly StackRevisionSummary[]> {
+  return api.get(`${getStackPath(stack)}/revisions`);
 }
 
 /** Requests a new revision, or its dry run. */

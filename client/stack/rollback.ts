@@ -1,11 +1,10 @@
 import type { StackDeployResponse, StackRollbackRequest } from "../../model/stack/api.ts";
 import type { Api } from "../api/api.ts";
-import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import type { ClientContext } from "../context.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
 import { followRevision } from "./follow.ts";
 import { type RevisionOptions, toRevisionFields } from "./request.ts";
-import { getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";
+import { getStackPath, postRevision } from "./revisions.ts";
 import { listStackServices } from "./services.ts";
 import { printWarnings } from "./warnings.ts";
 
@@ -29,17 +28,15 @@ export async function rollbackStack(
   { stack, to, options }: RollbackTarget & { readonly options: RevisionOptions },
 ): Promise<number> {
   const body: StackRollbackRequest = { ...toRevisionFields(options), ...(to !== undefined && { To: to }) };
-  const response = await requireSupport(postRevision(context, stack, "rollback", body));
+  const response = await postRevision(context, stack, "rollback", body);
   printWarnings(context.terminal, response.Warnings);
   return followRevision(context, { stack, options }, response);
 }
 
 export async function previewRollback(api: Api, { stack, to }: RollbackTarget): Promise<RollbackPreview> {
   const body: StackRollbackRequest = { DryRun: true, ...(to !== undefined && { To: to }) };
-  const { RollbackTo, Changes, Warnings } = await requireSupport(api.post(`${getStackPath(stack)}/rollback`, { body }));
+  const { RollbackTo, Changes, Warnings } = await api.post<StackDeployResponse>(`${getStackPath(stack)}/rollback`, {
+    body,
+  });
   return { to: RollbackTo, changes: toStackChanges(Changes, await listStackServices(api, stack)), warnings: Warnings };
-}
-
-async function requireSupport(request: Promise<StackDeployResponse>): Promise<StackDeployResponse> {
-  return (await ifRevisionsSupported(request)) ?? rejectOlderManagers("stack rollbacks");
 }

@@ -1,7 +1,7 @@
-import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
+import type { SecretOrConfig, Service, Whoami } from "../../model/api/responses.ts";
+import type { IngressResponse } from "../../model/http/ingress.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
-import { readIngress } from "../compat/routes.ts";
 import { listLabelReferences, renameRouteReferences, toRouteKeys } from "../compose/convert/route-references.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
@@ -171,4 +171,10 @@ function withNewestVersion(spec: Service["Spec"], { kind, versions, newest }: Ro
   const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };
   const Labels = { ...spec.Labels, ...Object.fromEntries(routeLabels) };
   return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+}
+
+/** Only admins can read the ingress settings. A denied request would appear in the audit log, so the role is checked first. */
+async function readIngress(api: Api): Promise<IngressResponse | undefined> {
+  const { Role } = await api.get<Whoami>("/skein/v1/access/whoami");
+  return Role === "admin" ? api.get<IngressResponse>("/skein/v1/ingress") : undefined;
 }

@@ -1,34 +1,28 @@
 import type { StackContent, StackDeployResponse, StackPartResponse } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
-import { ifRevisionsSupported } from "../compat/stack-revisions.ts";
 import { diffService } from "../compose/convert/service-diff.ts";
 import { describeUnresolvedImages } from "../compose/convert/unresolved-images.ts";
 import type { ClientContext } from "../context.ts";
 import { rejectTakenNetwork } from "./networks.ts";
 import { type DeployBody, type Deployment, toDeployBody } from "./request.ts";
-import { findRevisions, getStackPath, postRevision, rejectOlderManagers } from "./revisions.ts";
+import { getStackPath, postRevision } from "./revisions.ts";
 import { enforceStrict, printWarnings } from "./warnings.ts";
 
 /** Stays below the API's limit for a request body. */
 const maxPartBytes = 8 * 1024 * 1024;
 const maxUploads = 3;
 
-/** Sends the deploy or its dry run, and prints the managers' warnings. Returns undefined if a manager is too old. */
+/** Sends the deploy or its dry run, and prints the managers' warnings. */
 export async function submitDeployment(
   context: ClientContext,
   deployment: Deployment,
   { isDryRun }: { readonly isDryRun: boolean },
-): Promise<StackDeployResponse | undefined> {
+): Promise<StackDeployResponse> {
   const { stack, options } = deployment;
   const body = { ...toDeployBody(deployment), DryRun: isDryRun };
-  // An older daemon could close the connection during a large upload, before the client has read its error.
-  const isSupported = (await findRevisions(context.api, stack)) !== undefined;
-  const response = isSupported
-    ? await ifRevisionsSupported(upload(context, stack, body)).catch((error: unknown) =>
-        explainRejection(context, deployment, error),
-      )
-    : undefined;
-  if (response === undefined) return options.atomic === true ? rejectOlderManagers("--atomic") : undefined;
+  const response = await upload(context, stack, body).catch((error: unknown) =>
+    explainRejection(context, deployment, error),
+  );
   printWarnings(context.terminal, [
     ...describeUnresolvedImages(deployment.services, response.Changes),
     ...response.Warnings,

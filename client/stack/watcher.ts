@@ -1,6 +1,5 @@
 import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
 import { ApiError, UnavailableError } from "../api/api.ts";
-import { isUnknownRoute } from "../compat/routes.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import type { Convergence } from "../service/convergence.ts";
@@ -111,10 +110,6 @@ export class RevisionWatcher {
       if (revision.CreatedAt === (this.#revision ?? revision).CreatedAt) return revision;
     } catch (error) {
       if (deadline.aborted && !signal.aborted) throw new UnavailableError("request timed out", { isUnapplied: true });
-      if (isUnknownRoute(error))
-        throw new CliError(
-          `revision ${this.#number} of stack ${this.#stack} has stopped, because a manager was downgraded: deploy the stack again`,
-        );
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
     }
     throw new CliError(`stack ${this.#stack} was removed before revision ${this.#number} had finished`);

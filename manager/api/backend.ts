@@ -118,7 +118,7 @@ export interface AttachmentRequest {
    * container's networks.
    */
   readonly Networks: readonly NetworkAttachmentConfig[];
-  /** The published ports in the old format. Leaders that run an older version read this field and ignore `Bindings`. */
+  /** Always empty. `Bindings` has replaced this field. */
   readonly Ports: readonly AttachedPort[];
   readonly Bindings?: readonly PortBinding[];
   /** Whether the container is about to start or remains stopped. See the "attach" command. */

@@ -1,6 +1,4 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
-import { hasCapability } from "../../model/compat/capabilities.ts";
-import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
   type AssignmentItem,
@@ -108,11 +106,8 @@ export class Assigner {
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
-    // Exclude a node that was downgraded to a version without encryption, because that node would send routing mesh
-    // traffic in plaintext.
-    const isExcludedFromMesh = isMeshEncrypted(view.cluster()) && !hasCapability(view.node(nodeId), "encryption");
-    const shared = [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks];
-    const proxy = isExcludedFromMesh ? undefined : this.#proxy?.getPart(view, nodeId);
+    const proxy = this.#proxy?.getPart(view, nodeId);
+    const shared = [this.#peers, this.#ingress, ...networks];
     return proxy === undefined ? { own: own.items, shared } : { own: own.items, shared: [...shared, proxy], proxy };
   }
 

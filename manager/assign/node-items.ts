@@ -1,7 +1,5 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
-import { hasCapability } from "../../model/compat/capabilities.ts";
-import { getEncryptionFor } from "../../model/compat/nodes.ts";
 import { listOptionalPorts, withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { findTaskImage, needsImageStore } from "../../model/image/lookup.ts";
 import { parseLogArchiveSize } from "../../model/logs/archive.ts";
@@ -72,7 +70,7 @@ export function buildNodeItems(
   const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
   const buildItem = (task: Task, service = view.service(task.serviceId)): TaskItem =>
-    withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
+    withStoredImage(view, memory.task(task, getTaskRegistryAuth(service, task)));
   const jobs = features.flatMap(({ listJobs }) => guard.make(node, () => listJobs?.(view, node, buildItem)) ?? []);
   const tasksToRun = [...activeTasks, ...jobs.flatMap(({ task }) => task ?? [])];
   return [
@@ -99,8 +97,8 @@ export function buildNodeItems(
 /**
  * Adds the digest of a stored image to the task's assignment, if the image store has an image that the task may pull.
  */
-export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
-  const image = hasCapability(node, "imageStore") ? findTaskImage(view, item) : undefined;
+export function withStoredImage(view: IndexedView, item: TaskItem): TaskItem {
+  const image = findTaskImage(view, item);
   if (image === undefined) return item;
   return { ...item, storedImage: image.id, ...(!needsImageStore(view, item) && { isImageCached: true }) };
 }
@@ -132,8 +130,7 @@ function isStatusOnlyChange(row: Task, before: Task): boolean {
 
 function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = assertPresent(view.cluster(), "the cluster object");
-  const { meshPool, dataPathPort, rootMoveMs } = cluster;
-  const encryption = getEncryptionFor(node, cluster);
+  const { meshPool, dataPathPort, rootMoveMs, encryption } = cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
@@ -158,7 +155,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
     ...(logArchiveBytes !== undefined && { logArchiveBytes }),
-    ...(hasCapability(node, "imageStore") && { hasImageStore: true }),
+    hasImageStore: true,
     ...(rootMoveMs !== undefined && { trust: { roots: getTrustedRoots(cluster), spreadMs: rootMoveMs } }),
   };
 }

@@ -75,7 +75,7 @@ export function chooseMoveTarget(
     findTargetProblem(view, service, { ...source, to: node.id }) ??
     findSharingProblem(view, service, { ...source, to: node.id }) ??
     check(node).map((reason) => `${getHostname(node)}: ${reason}`)[0] ??
-    (isSupported(node.id) ? undefined : `node ${getHostname(node)} is not connected or runs an older version`);
+    (isSupported(node.id) ? undefined : `node ${getHostname(node)} is not connected`);
   const nodes = [...view.nodes()].filter(({ id }) => id !== from).sort((left, right) => (left.id < right.id ? -1 : 1));
   const obstacles = nodes.map(findObstacle);
   const standbys = listCompleteStandbys(view, service.id, slot);

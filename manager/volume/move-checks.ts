@@ -2,7 +2,6 @@ import { never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
-import { hasCapability } from "../../model/compat/capabilities.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
@@ -172,7 +171,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
  */
 function renamesOldCopies(view: View, service: Service, slot: number, node: Node): boolean {
   const hasCopy = listCompleteStandbys(view, service.id, slot).some(({ to }) => to === node.id);
-  return hasCopy || (getStandbyPolicy(service.spec) !== undefined && hasCapability(node, "standby"));
+  return hasCopy || getStandbyPolicy(service.spec) !== undefined;
 }
 
 /**

@@ -1,7 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
-import { listManagersWithout } from "../../model/compat/capabilities.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
@@ -40,8 +39,7 @@ export function isSidecar(view: View, owner: Service, task: Task, name: string):
     service.spec.Mode.Replicated !== undefined &&
     followsVolumes(service) &&
     getServiceSettings(service.spec).minAvailable === 0 &&
-    !isMoveInProgress(service.move) &&
-    listManagersWithout(view.nodes(), "sidecarHolds").length === 0
+    !isMoveInProgress(service.move)
   );
 }
 

@@ -20,7 +20,7 @@ export interface LiveNode {
   readonly state: NodeStatus["state"];
   readonly message: string;
   readonly isDiskFull?: true;
-  /** The most severe condition comes first. Older managers send only `isDiskFull`. */
+  /** The most severe condition comes first. */
   readonly conditions?: readonly { readonly label: string; readonly level: Problem["level"] }[];
   readonly address: string;
   readonly downSince?: Instant | undefined;

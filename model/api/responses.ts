@@ -409,8 +409,7 @@ export interface Outage {
   /** The other managers that currently do not count towards quorum, each with the reason. */
   readonly UnhealthyManagers?: readonly string[];
   /**
-   * Set if the leader simulated a drain. A leader that runs an older version always simulates a node failure, even if
-   * the request asks for a drain.
+   * Set if the leader simulated a drain.
    */
   readonly Drain?: true;
   /** The effects on clients of HTTP routes. Present only if the request has `dns=true`. */

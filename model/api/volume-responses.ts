@@ -7,8 +7,8 @@ export interface VolumeCopy {
   readonly NodeID: string;
   readonly Hostname: string;
   readonly Availability: "available" | "unreachable" | "missing" | "removed";
-  /** Older managers send only the flags below. Read the state with `getCopyKind`. */
-  readonly State?: CopyState["kind"];
+  /** The flags below repeat the state for older clients. */
+  readonly State: CopyState["kind"];
   /** The time since the copy was replaced or abandoned, or otherwise since it was first recorded. */
   readonly AgeSeconds?: number;
   /** The ways to continue, best first, if a service needs this copy and the copy is lost. */

@@ -101,7 +101,7 @@ export interface BackupSummary {
   readonly Snapshots: readonly { readonly ID: string; readonly Volume?: string }[];
 }
 
-/** The response of `GET /skein/v1/backups/snapshots` with `warnings=true`. Older versions ignore that parameter. */
+/** The response of `GET /skein/v1/backups/snapshots` with `warnings=true`. */
 export interface BackupList {
   readonly Backups: readonly BackupSummary[];
   /** With `prune=expired` or `prune=recent`, the IDs of the backups that such a prune would remove. */

@@ -40,7 +40,7 @@ export interface BackupJobItem {
 
 export type BackupJob = VolumesJob | DumpJob | StateJob | CommitJob | ForgetJob | RestoreJob | InstallJob;
 
-/** The checks of the jobs that store a backup. An older leader sends neither field. */
+/** The checks of the jobs that store a backup. */
 export interface BackupChecks {
   readonly expects?: RepositoryExpectation;
   /** If set, the node reports `outsideData`. */
@@ -130,7 +130,7 @@ export interface StateJob extends BackupChecks {
  */
 interface CommitJob {
   readonly kind: "commit";
-  /** If set, the node first reads the snapshots from the target without its cache. Older nodes ignore this field. */
+  /** If set, the node first reads the snapshots from the target without its cache. */
   readonly readsBack?: true;
   /** Set together with `readsBack`. The node also reads the whole repository, and reports `isIntact`. */
   readonly checksRepository?: true;
@@ -250,7 +250,7 @@ export interface JobReport {
   readonly repositoryWarning?: string;
   /** Describes the directory target in which the backup was stored. */
   readonly directory?: DirectoryInfo;
-  /** Confirms that a verification did not read the node's cache. Older nodes do not set this field. */
+  /** Confirms that a verification did not read the node's cache. */
   readonly isUncached?: boolean;
   /** Whether the check of the whole repository has passed. */
   readonly isIntact?: boolean;

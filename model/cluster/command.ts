@@ -95,9 +95,9 @@ export type CoreCommand =
       readonly nodeId: NodeId;
       /** The container's networks in order, each with the container's DNS aliases on that network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** Sent only by nodes that run an older version. On such a node, a stopped container keeps its ports reserved. */
+      /** Used only without `bindings`. These ports stay reserved while the container is stopped. */
       readonly ports: readonly PortConfig[];
-      /** Nodes that run a newer version send this field instead of `ports`. */
+      /** Nodes send this field instead of `ports`. */
       readonly bindings?: readonly PortBinding[];
       /**
        * "start": the container is about to start. "stopped": the container is not running, so the check for conflicts

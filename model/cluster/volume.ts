@@ -107,7 +107,7 @@ export interface VolumeInventory {
   readonly volumes: readonly ReportedVolume[];
   /** True if the list is incomplete because the engine has more than `maxVolumesPerNode` named volumes. */
   readonly isPartial?: boolean;
-  /** The staging volumes of moves and restores. The leader records only leftovers, and an older leader none. */
+  /** The staging volumes of moves and restores. The leader records only leftovers. */
   readonly staging?: readonly ReportedVolume[];
   /** The IDs of the standbys that have files on the node. */
   readonly standbyIds?: readonly string[];

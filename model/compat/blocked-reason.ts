@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { Network } from "../network/network.ts";
 import { isSame } from "../service/spec-equality.ts";
 import type { BlockedReason, Task } from "../task/task.ts";

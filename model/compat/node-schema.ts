@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { Node } from "../node/node.ts";
 
 /** Validates a named value. Returns an error message, or undefined if the value is valid. */

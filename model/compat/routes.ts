@@ -1,9 +1,11 @@
+// Compatibility: live nodes up to 0.3, which send, read and store routes in this format.
+
 import type { AssignedRoute } from "../http/proxy-items.ts";
 import type { HttpRoute } from "../http/route.ts";
 
 /**
- * An older node would ignore the options, and serve the route without its limits and headers. A route with options is
- * therefore sent with an empty allow list, which denies all clients. Newer nodes use `getAllowList` instead.
+ * A route with options has an empty allow list, which denies all clients on a node that ignores the options. Nodes read
+ * the real list with `getAllowList`.
  */
 export function toAssignedRoute(route: HttpRoute): Omit<AssignedRoute, "backends"> {
   if (route.options === undefined) return route;

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.2.
+
 import { type HttpRoute, parseStoredRoutes } from "../http/route.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { getRequestedService } from "../release/hold.ts";

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import { getServingService } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { PortConfig } from "../service/spec.ts";
@@ -5,9 +7,8 @@ import { type PortBinding, requestOption } from "../task/standalone.ts";
 import type { Task } from "../task/task.ts";
 
 /**
- * Returns whether a standalone container is stopped, or undefined if that has never been reported. Older versions do
- * not report whether a container is running. After a node is downgraded, its containers are therefore assumed to be
- * running.
+ * Returns whether a standalone container is stopped, or undefined if that has never been reported. Older versions did
+ * not report whether a container is running.
  */
 export function readIsStopped(stored: Task, reported: boolean | undefined): boolean | undefined {
   return reported === undefined && stored.status.isStopped === undefined ? undefined : reported === true;
@@ -36,16 +37,4 @@ export function canReattach(task: Task): boolean {
  */
 export function hasNoPortsToLose(service: Service | undefined): boolean {
   return service?.standalone?.bindings.length === 0;
-}
-
-/**
- * Returns the ports for the field that a leader with an older version reads. Omits ports with a specific HostIp,
- * because such a leader would publish them on all addresses.
- */
-export function toOldPortFormat(
-  bindings: readonly PortBinding[],
-): readonly Pick<PortBinding, "Protocol" | "TargetPort" | "PublishedPort">[] {
-  return bindings
-    .filter(({ HostIps }) => HostIps?.includes("0.0.0.0") ?? true)
-    .map(({ Protocol, TargetPort, PublishedPort }) => ({ Protocol, TargetPort, PublishedPort }));
 }

@@ -1,8 +1,8 @@
+// Compatibility: stored data up to 0.1.
+
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
-import { asId } from "../../base/id.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import { times } from "../../base/limit.ts";
-import type { View } from "../cluster/view.ts";
 import type { TaskSpec } from "../service/spec.ts";
 import type { Task } from "../task/task.ts";
 
@@ -34,19 +34,10 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
 }
 
 /**
- * Returns the time at which a stopping task is assumed to be unkillable. Current workers report a failed kill, but
- * older workers do not. Without a report, the kill is assumed to have failed one day after the stop grace period ends.
+ * Returns the time at which a stopping task is assumed to be unkillable. Workers report a failed kill, but older
+ * versions did not. Without a report, the kill is assumed to have failed one day after the stop grace period ends.
  */
 export function getPresumedKillFailureTime(task: Task): Instant {
   const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;
   return (task.stoppingSince ?? 0) + StopGracePeriod / nanosPerMs + times.orphanMs;
-}
-
-/**
- * Returns whether the task uses networks that older Skein versions do not support: node-local networks (such as
- * macvlan), or `bridge` combined with another network.
- */
-export function needsLocalNetworkSupport({ Networks = [] }: TaskSpec, view: View): boolean {
-  const kinds = Networks.map(({ Target }) => view.network(asId(Target))?.kind);
-  return kinds.includes("local") || (kinds.includes("predefined") && kinds.length > 1);
 }

@@ -1,4 +1,3 @@
-import { hasCapability } from "../compat/capabilities.ts";
 import type { Node } from "../node/node.ts";
 
 /**
@@ -16,7 +15,7 @@ export function listIngressNodes(view: { nodes(): Iterable<Node> }): readonly No
 
 /** `hasLabeledIngressNodes` is true if any node of the cluster has the label `skein.ingress=true`. */
 export function isIngressNode(node: Node, hasLabeledIngressNodes: boolean): boolean {
-  if (!hasCapability(node, "httpRoutes")) return false;
+  if (!node.description) return false;
   return hasLabeledIngressNodes ? isSelectedForIngress(node) : getIngressLabelValue(node) !== "false";
 }
 

@@ -41,7 +41,7 @@ export interface TaskTraffic {
   readonly streams: number;
   /**
    * The other responses that may be slow or cancelled although the task is healthy: large bodies, and bodies without a
-   * length that are not HTML. Older nodes omit this counter.
+   * length that are not HTML.
    */
   readonly downloads?: number;
   /** The attempts that the client ended, before or during the response. */

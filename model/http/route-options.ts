@@ -1,7 +1,7 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { parseSize } from "../../base/size.ts";
 
-/** The options that change a route's requests and responses. Older versions support none of them. */
+/** The options that change a route's requests and responses. */
 export interface RouteOptions {
   readonly responseHeaders?: readonly Header[];
   readonly requestHeaders?: readonly Header[];

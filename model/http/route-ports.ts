@@ -174,7 +174,7 @@ function listTaskPorts(service: Service, task: Task): readonly number[] {
 
 /**
  * Adds the target ports of the service's HTTP routes to the port list. They are added as ingress ports without a
- * published port. As a result, the scheduler and the workers (including older versions) connect the task to the routing
+ * published port. As a result, the scheduler and the workers connect the task to the routing
  * mesh, and wait until these ports are open.
  */
 export function withHttpRoutePorts(

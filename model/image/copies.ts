@@ -1,6 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
-import { hasCapability } from "../compat/capabilities.ts";
 import type { Node } from "../node/node.ts";
 import type { StoredImage } from "./image.ts";
 
@@ -12,7 +11,7 @@ export const targetImageCopyCount = 2;
  * are briefly in that state after a leader change, and a leader change must not trigger image transfers.
  */
 export function isImageStoreAvailable(node: Node | undefined): boolean {
-  return hasCapability(node, "imageStore") && (node?.status.state === "ready" || node?.status.state === "unknown");
+  return node?.status.state === "ready" || node?.status.state === "unknown";
 }
 
 export function listAvailableImageHolders(view: View, { holders }: StoredImage): readonly NodeId[] {

@@ -35,8 +35,7 @@ export interface ProbeStep {
   /** The destination for the egress check. Defaults to the node's nameservers. */
   readonly egress?: Destination;
   /**
-   * Set if the leader accepts `neighbourTable` results. A leader that runs an older version rejects replies that
-   * contain them.
+   * Set if the leader accepts `neighbourTable` results.
    */
   readonly neighbourTables?: true;
   /** Set if the leader accepts `conntrackTable` results. */

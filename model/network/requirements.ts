@@ -1,14 +1,12 @@
 import { asId, type NodeId } from "../../base/id.ts";
 import { getFamily } from "../../base/ip/address.ts";
 import type { View } from "../cluster/view.ts";
-import { hasCapability, lacksCapability } from "../compat/capabilities.ts";
-import { needsLocalNetworkSupport } from "../compat/tasks.ts";
 import { findCondition } from "../node/condition.ts";
 import { formatCause } from "../node/condition-message.ts";
 import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
-import { hasMultipleSubnets, minIpv6Mtu } from "./addressing.ts";
+import { minIpv6Mtu } from "./addressing.ts";
 import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
 import type { Network } from "./network.ts";
 
@@ -30,14 +28,6 @@ const minIpv6PathMtu = minIpv6Mtu + 70;
 
 /** Network requirements that not every node meets. */
 const requirements = {
-  subnets: {
-    appliesTo: ({ Networks = [] }, view) =>
-      Networks.some(({ Target }) => hasMultipleSubnets(view.network(asId(Target)))),
-    check: (node) =>
-      hasCapability(node, "multipleSubnets")
-        ? undefined
-        : "its Skein version does not support networks with IPv6 or multiple subnets; upgrade the node",
-  },
   ipv6: {
     appliesTo: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
@@ -76,13 +66,6 @@ const requirements = {
     check: (node) =>
       connectsThroughNat(node) && node.description?.localAddress === undefined
         ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
-        : undefined,
-  },
-  localNetworks: {
-    appliesTo: needsLocalNetworkSupport,
-    check: (node) =>
-      lacksCapability(node, "localNetworks")
-        ? "its Skein version cannot attach tasks to these networks; upgrade the node"
         : undefined,
   },
 } as const satisfies Record<string, Requirement>;

@@ -64,8 +64,7 @@ export const drainLabel = "skein.drain";
 export const imageLimitLabel = "skein.image-limit";
 
 /**
- * Engine label with the node's Skein version. Each node reports this label itself, so that the version is displayed
- * even if the leader runs an older version.
+ * Engine label with the node's Skein version. Each node reports this label itself.
  */
 export const versionLabel = "skein.version";
 

@@ -31,7 +31,7 @@ export type OperationKind =
 
 /**
  * Work on a service that takes time. Operations are derived from the stored service, tasks and backup runs. They are
- * not stored themselves, because a leader that runs an older version would not keep them up to date.
+ * not stored themselves, so they cannot become outdated.
  */
 export interface Operation {
   readonly kind: OperationKind;

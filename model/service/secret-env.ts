@@ -5,8 +5,7 @@ import type { ContainerSpec } from "./spec.ts";
 
 /*
  * An environment variable can include a secret: `PASSWORD={{secret "db_password"}}`. The spec stores only the template,
- * and the worker expands it when it creates the container. Older workers do not have the `secret` template function, so
- * they reject the task instead of starting it without the value.
+ * and the worker expands it when it creates the container.
  */
 
 /**

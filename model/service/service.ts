@@ -101,7 +101,7 @@ export interface Service {
   readonly restrictedNames?: readonly RestrictedName[];
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
-  /** Set together with `attachedTo`, unless the container's node runs an older version. */
+  /** Set together with `attachedTo`, unless an older version attached the container. */
   readonly standalone?: StandaloneState;
   /**
    * The time when a user removed the service. The service is hidden from clients while its tasks stop, and is deleted

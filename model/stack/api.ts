@@ -9,8 +9,6 @@ import type { ServiceSpec } from "../service/spec.ts";
  *   POST /rollback             StackRollbackRequest -> StackDeployResponse
  *   GET  /revisions                                 -> StackRevisionSummary[], oldest first
  *   GET  /revisions/{number}                        -> StackRevisionDetails
- *
- * An older leader responds with status 404, and a leader with older peers rejects a POST with status 501.
  */
 
 /** The type parameters are the bodies of `POST /services/create` and `POST /networks/create`. */

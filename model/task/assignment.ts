@@ -56,7 +56,7 @@ export interface SelfItem {
   /** The short DNS names that each stack with a task on this node defines, in lower case. */
   readonly stackNames?: readonly { readonly stack: string; readonly names: readonly string[] }[];
   readonly trust?: TrustItem;
-  /** Absent if the swarm has never used encryption or the leader runs an older version. */
+  /** Absent if the swarm has never used encryption. */
   readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;
 }
 
@@ -93,7 +93,7 @@ export interface TaskItem {
   readonly optionalPorts?: readonly number[];
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
-  /** Set on a release or one-off task, to which the service's names must not resolve. Older versions ignore this field. */
+  /** Set on a release or one-off task, to which the service's names must not resolve. */
   readonly isCommand?: true;
   /** Set together with `isCommand` on a one-off task. */
   readonly isOneOff?: true;
@@ -116,13 +116,12 @@ export interface TaskItem {
   /** Set if `storedImage` is cached from an external registry, so that the engine can also pull it directly. */
   readonly isImageCached?: true;
   /**
-   * Set if the task has to stop but load balancers on other nodes may still send traffic to it. Older versions ignore
-   * this field.
+   * Set if the task has to stop but load balancers on other nodes may still send traffic to it.
    */
   readonly isDraining?: true;
   /**
    * Set together with `isDraining` if the task may still be handling requests from HTTP proxies. Draining then takes
-   * longer. Older versions ignore this field.
+   * longer.
    */
   readonly isProxyDraining?: true;
   /** Set on a replica that should run and that the leader has not seen terminate. */
@@ -149,14 +148,14 @@ export interface PeerItem {
   /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
   readonly sourceAddresses?: readonly string[];
   readonly isManager?: true;
-  /** Set if the node is down and has tasks on a network, whose peers may be outdated. Older versions ignore this field. */
+  /** Set if the node is down and has tasks on a network, whose peers may be outdated. */
   readonly isDown?: true;
   /**
    * The addresses of the node's tasks that a failover has abandoned, and that may still run. Every node rejects traffic
-   * to these addresses, so they must stay reserved while they are listed. Older versions ignore this field.
+   * to these addresses, so they must stay reserved while they are listed.
    */
   readonly fenced?: readonly TaskAddress[];
-  /** The addresses of replaced tasks that the node cannot stop. Their connections are reset, except by older versions. */
+  /** The addresses of replaced tasks that the node cannot stop. Their connections are reset. */
   readonly replaced?: readonly TaskAddress[];
 }
 
@@ -203,7 +202,7 @@ export interface ServiceItem {
   readonly kind: "service";
   readonly networkId: NetworkId;
   readonly serviceId: ServiceId;
-  /** Absent if the service belongs to no stack, or the leader runs an older version. */
+  /** Absent if the service belongs to no stack,. */
   readonly stack?: string;
   /** The service's name and its aliases on this network, lower case. */
   readonly names: readonly string[];
@@ -217,7 +216,7 @@ export interface ServiceItem {
   readonly backends: readonly NamedTask[];
   /**
    * Tasks that have started but have not opened their ports yet, and unreplaced stateful replicas on down nodes. They get
-   * DNS records but no load-balanced traffic. Older versions ignore this field.
+   * DNS records but no load-balanced traffic.
    */
   readonly starting?: readonly NamedTask[];
 }

@@ -91,7 +91,7 @@ export interface ExistingVolumes {
 }
 
 export interface SourceReport {
-  /** One entry for each volume, in the same order as `names`. An older node does not send `isEmpty`. */
+  /** One entry for each volume, in the same order as `names`. */
   readonly volumes: readonly { readonly labels: Labels; readonly diskBytes: number; readonly isEmpty?: boolean }[];
   /** If the Docker Engine uses userns-remap, the host "UID:GID" of the containers' root user. Otherwise empty. */
   readonly remappedRoot: string;

@@ -16,6 +16,7 @@ import type { Availability, NodeDescription, Role } from "../../model/node/node.
 import { parseDescription } from "../../model/parse/node-message.ts";
 import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";
+import { requireSupportedManagers } from "../compat/manager-version.ts";
 import type { Identity } from "../state/identity.ts";
 
 /** The identity fields that the certificate authority provides. */
@@ -59,6 +60,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
     const root = await fetchRoot(connection, digest, signal);
     // Verify the manager before sending the join token, because the connection has not been authenticated yet.
     connection.verifyManager(root);
+    await requireSupportedManagers([remote], root);
     const key = generateKey();
     const { createRequest } = await import("../../manager/ca/io/request.ts");
     const issueRequest = {
@@ -111,6 +113,7 @@ async function requestCertificate(
     if (!shouldTryLeader) throw cause;
     const channel = createAnonymousChannel(root);
     const leader = redirect?.leaderAddress;
+    if (leader !== undefined) await requireSupportedManagers([leader], root);
     const addresses = leader === undefined || leader === remote ? [remote] : [leader, remote];
     const settings = { addresses, credentials: () => channel, signal, leaderWaitMs: deadline - performance.now() };
     return await callLeader(authority.issue, issueRequest, settings);

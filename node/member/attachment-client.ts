@@ -6,7 +6,6 @@ import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { dispatcher } from "../../proto/rpc.ts";
-import { requireAttachmentUnderstood } from "../compat/attachment.ts";
 import type { Logger } from "../log.ts";
 import type { WorkerHandle } from "./worker-handle.ts";
 
@@ -41,8 +40,7 @@ export class AttachmentClient {
       const targets = request.Networks.map(({ Target }) => Target);
       const portCount = request.Phase === "start" ? (request.Bindings?.length ?? 0) : 0;
       const expectedAttachment = request.Id === undefined ? undefined : { targets, portCount };
-      const { task, networking } = await worker.attachedTask(taskId, expectedAttachment, signal);
-      requireAttachmentUnderstood(request, id, task);
+      const { networking } = await worker.attachedTask(taskId, expectedAttachment, signal);
       return { id, taskId, networking };
     } catch (error) {
       if (id !== request.Id) await this.detach(id);

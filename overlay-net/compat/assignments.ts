@@ -1,10 +1,12 @@
+// Compatibility: stored data up to 0.1.
+
 import type { NetworkId } from "../../base/id.ts";
 import type { Assignments, SelfItem } from "../../model/task/assignment.ts";
 import { formatGatewayCidr } from "../ipam/subnet.ts";
 
 /**
- * Keeps the last known encryption settings if the leader sends none because it runs an older version. This prevents the
- * mesh from falling back to plaintext.
+ * Keeps the last known encryption settings if the assignments come from a version without encryption. This prevents
+ * the mesh from falling back to plaintext.
  */
 export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
   const self = assignments.get("self");

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1, in the kernel.
+
 import type { IpFamily } from "../../base/ip/address.ts";
 import { formatAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import { getNextHop6 } from "../ipam/dual-stack.ts";

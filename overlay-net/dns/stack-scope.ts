@@ -13,7 +13,7 @@ export function getStackScope({ serviceLabels }: TaskItem, { stackNames }: SelfI
   return stackNames?.find((scope) => scope.stack === stack) ?? { stack, names: [] };
 }
 
-/** Older leaders do not send a service's stack, but `stack deploy` puts the stack into the service's name. */
+/** Assignments that version 0.2 stored lack a service's stack, but `stack deploy` puts the stack into the service's name. */
 export function isInStack(service: ServiceItem, stack: string): boolean {
   if (service.stack !== undefined) return service.stack === stack;
   return service.names[0]?.startsWith(`${stack.toLowerCase()}_`) === true;

@@ -15,7 +15,7 @@ import {
  *
  * - A liveness probe is a TCP SYN, to which the peer's kernel responds with a reset. Unlike ICMP errors, resets are not
  *   rate-limited.
- * - An announcement lists all backends that are down on the sender. Older versions discard it.
+ * - An announcement lists all backends that are down on the sender.
  */
 
 export type PeerMessage = { readonly nodeIndex: number } & (

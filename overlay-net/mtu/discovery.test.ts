@@ -38,7 +38,7 @@ test("uses the cluster's smallest path MTU on every node", () => {
   expect(getClusterMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
   expect(getClusterMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
   expect(getClusterMtu(1_500, [{ pathMtu: 1 }])).toBe(576);
-  expect(getClusterMtu(1_500, [{ pathMtu: 1_420 }, {}])).toBeUndefined();
+  expect(getClusterMtu(1_500, [{ pathMtu: 1_420 }, {}])).toBe(1_420);
 });
 
 test.each([

@@ -16,13 +16,11 @@ const maxEmptyBursts = 4;
 
 /**
  * Returns the cluster-wide MTU, which is the smallest MTU that any node has measured. The MTU must be the same on all
- * nodes, because an interface also drops received packets that exceed its MTU. Returns undefined if any node runs an
- * older version that does not report its path MTU.
+ * nodes, because an interface also drops received packets that exceed its MTU.
  */
-export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number | undefined {
+export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number {
   let smallestMtu = ownMtu;
-  for (const { pathMtu } of peers) {
-    if (pathMtu === undefined) return undefined;
+  for (const { pathMtu = ownMtu } of peers) {
     if (Number.isInteger(pathMtu)) smallestMtu = Math.min(smallestMtu, Math.max(pathMtu, minReportedMtu));
   }
   return smallestMtu;

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.3, and a downgrade to that version.
+
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { isProxyItem } from "../../model/http/proxy-items.ts";

@@ -14,8 +14,6 @@ export class FakeStore {
   /** The HTTP status codes that the next uploads fail with, in order. */
   readonly uploadFailures: number[] = [];
   architectures: readonly string[] = ["x86_64", "x86_64"];
-  /** Set to false to simulate an older version, which has no image API. */
-  isSupported = true;
   readonly #server = createServer((incoming, response) => {
     this.#handle(incoming, response).catch((error: Error) => response.destroy(error));
   });
@@ -53,7 +51,7 @@ export class FakeStore {
 
   #respond(route: string, query: URLSearchParams, body: Buffer): readonly [status: number, value: unknown] {
     if (route === "GET /nodes") return [200, this.architectures.map(createNode)];
-    switch (this.isSupported && route) {
+    switch (route) {
       case "GET /skein/v1/images":
         return [200, this.images];
       case "POST /skein/v1/images/missing": {

@@ -1,4 +1,4 @@
-import { getIfSupported } from "../../../client/compat/routes.ts";
+import { getIfAllowed } from "../../../client/api/api.ts";
 import { describeTaskOutput } from "../../../client/service/task-output.ts";
 import { describeKeptCopies, describeStandby } from "../../../client/standby.ts";
 import type { Terminal } from "../../../client/terminal.ts";
@@ -68,7 +68,7 @@ export const explain = command({
 });
 
 async function printRecoveries({ api, terminal }: Context, { ServiceName }: Explanation): Promise<void> {
-  const copies = (await getIfSupported<readonly VolumeCopy[]>(api, "/skein/v1/volumes")) ?? [];
+  const copies = (await getIfAllowed<readonly VolumeCopy[]>(api, "/skein/v1/volumes")) ?? [];
   const lines = copies
     .filter(({ Services, Recovery }) => Recovery !== undefined && Services.includes(ServiceName))
     .map(({ Hostname, Recovery }) => `The data on ${Hostname} is unavailable: ${Recovery}`);

@@ -68,7 +68,6 @@ export const failover = command({
   },
 });
 
-/** This request also fails on an older manager, which would ignore the selection and use another copy. */
 async function resolveCopy({ api }: Context, text: string): Promise<string> {
   const id = parseStorageName(text) ?? text;
   if ((await fetchStandbyCopies(api)).some(({ ID }) => ID === id)) return id;
@@ -162,7 +161,7 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
     try {
       const service = await context.api.get<Service>(`/services/${status.ServiceID}`);
       if ((await startFailover(context.api, status, copyId)).Kind === "move")
-        await reportMove(context, service, { quiet: options.quiet, isOnce: false, waitsForTask: false });
+        await reportMove(context, service, { quiet: options.quiet, isOnce: false });
       else {
         await reportFailover(context, service, options);
         switched.set(service.ID, service);

@@ -1,7 +1,5 @@
 import { formatSeconds } from "../../../base/duration.ts";
-import { isLeaderWaitingForTask } from "../../../client/compat/responses.ts";
 import { CliError } from "../../../client/error.ts";
-import { waitForServices } from "../../../client/service/wait.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { formatBytes } from "../../../client/text/size.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
@@ -48,7 +46,7 @@ export const move = command({
       terminal.printLine(name);
       return 0;
     }
-    return await reportMove(context, service, { quiet, isOnce: detach === true, waitsForTask: to !== undefined });
+    return await reportMove(context, service, { quiet, isOnce: detach === true });
   },
 });
 
@@ -56,18 +54,11 @@ export const move = command({
 export async function reportMove(
   context: Context,
   service: Service,
-  {
-    quiet,
-    isOnce,
-    waitsForTask,
-  }: { readonly quiet: boolean | undefined; readonly isOnce: boolean; readonly waitsForTask: boolean },
+  { quiet, isOnce }: { readonly quiet: boolean | undefined; readonly isOnce: boolean },
 ): Promise<number> {
   const { terminal } = context;
   const path = `/skein/v1/services/${service.ID}/move`;
-  const { result, hasLeaderWaited } = await followMove(context, path, {
-    isQuiet: quiet === true,
-    isOnce,
-  });
+  const result = await followMove(context, path, { isQuiet: quiet === true, isOnce });
   const task = `${service.Spec.Name}.${result.Slot}`;
   if (result.State === "failed")
     throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The replica stays on ${result.From}.`));
@@ -78,9 +69,7 @@ export async function reportMove(
   );
   if (result.KeptVolumes !== undefined)
     terminal.printLine(`The earlier data on ${result.To} is kept in volume ${result.KeptVolumes.join(", ")}.`);
-  if (!waitsForTask || hasLeaderWaited) return 0;
-  const target = { id: service.ID, previousUpdateStartTime: service.UpdateStatus?.StartedAt };
-  return waitForServices(context, [target], { quiet });
+  return 0;
 }
 
 /** Shows the progress until the move has finished, and returns its final status. */
@@ -88,12 +77,10 @@ async function followMove(
   context: Context,
   path: string,
   { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
-): Promise<{ readonly result: ServiceMove; readonly hasLeaderWaited: boolean }> {
-  let hasLeaderWaited = false;
+): Promise<ServiceMove> {
   const poll = async (): Promise<Progress<ServiceMove>> => {
     const status = await context.api.get<ServiceMove>(path);
     if (status.State === "completed" || status.State === "failed") return { done: { result: status } };
-    hasLeaderWaited ||= isLeaderWaitingForTask(status);
     return {
       done: isOnce ? { result: status } : undefined,
       lines: [describeProgress(status, 1)],
@@ -101,11 +88,10 @@ async function followMove(
       plainLines: [describeProgress(status, 25)],
     };
   };
-  const result = await waitFor(context, poll, {
+  return await waitFor(context, poll, {
     quiet: isQuiet,
     interruptHint: "The move continues in the background. To cancel it, run the command with --cancel.",
   });
-  return { result, hasLeaderWaited };
 }
 
 function describeProgress({ State, From, To, Progress }: ServiceMove, percentStep: number): string {

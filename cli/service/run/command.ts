@@ -1,5 +1,4 @@
 import { fstatSync } from "node:fs";
-import { explainUnknownRoute } from "../../../client/compat/routes.ts";
 import { CliError } from "../../../client/error.ts";
 import { splitShellWords } from "../../../client/text/strings.ts";
 import type { RunRequest } from "../../../model/run/run.ts";
@@ -74,14 +73,7 @@ function hasRedirectedInput(): boolean {
 }
 
 async function create({ api }: Context, service: string, body: RunRequest): Promise<string> {
-  try {
-    return (await api.post<{ ID: string }>(`/skein/v1/services/${encodeURIComponent(service)}/run`, { body })).ID;
-  } catch (error) {
-    throw explainUnknownRoute(
-      error,
-      "a manager runs an older version of Skein that does not support one-off tasks: upgrade all managers first",
-    );
-  }
+  return (await api.post<{ ID: string }>(`/skein/v1/services/${encodeURIComponent(service)}/run`, { body })).ID;
 }
 
 async function cancel({ api, terminal }: Context, ids: readonly string[]): Promise<number> {

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { AppliedStep } from "../scaling.ts";
 import { getConstraints } from "../specs.ts";

@@ -4,7 +4,6 @@ import { skein } from "../../../cli/test/session.ts";
 import type { ComponentPort } from "../../../manager/api/backend.ts";
 import { convertEvent } from "../../../manager/api/convert/event.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
-import { enableStackRevisions } from "../../../manager/features/stacks/test/client.ts";
 import { explainService } from "../../../manager/plan/explain.ts";
 import { simulateOutage } from "../../../manager/plan/outage.ts";
 import { isUpToDate } from "../../../manager/plan/reconcile/outdated.ts";
@@ -58,7 +57,6 @@ export class PlannedCluster {
     const port = { view: manager.view } as ComponentPort;
     manager.getComponent = (create) => (create.name === "createUnrestrictedReader" ? create(port) : getFake(create));
     this.play("nodes w1 w2");
-    enableStackRevisions(world);
   }
 
   /** Runs commands of the planner's scenario language, each followed by a step of the stack controller. */

@@ -7,14 +7,14 @@ import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 export const callerHeader = "skein-caller";
 
 /**
- * The URL prefix for forwarded requests from non-admin clients. An older leader has no access control and would run
- * these requests as root. The prefix makes such a leader return 404 instead.
+ * The URL prefix for forwarded requests from non-admin clients. A leader without access control, which must not run
+ * these requests as root, responds with 404.
  */
 const nonAdminPrefix = "/skein/v1/as/";
 
 /**
- * The header that carries the client's minor API version. Older leaders reject URLs with an API version above 1.50. A
- * forwarded URL therefore uses at most 1.50, and this header carries the real version.
+ * The header that carries the client's minor API version. A forwarded URL uses
+ * at most 1.50, and this header carries the real version.
  */
 const minorHeader = "skein-api-minor";
 const maxForwardedApiMinor = 50;
@@ -52,16 +52,13 @@ export function decodeForwardedCall(request: ForwardedRequest, signal: AbortSign
   };
 }
 
-/** Older followers have no access control. They serve only root, and do not send the caller header. */
+/** A request without the header is the manager's own request. */
 function decodeCaller(encodedCaller: string | undefined): Caller {
   if (encodedCaller === undefined) return { name: "", role: "admin" };
   return JSON.parse(Buffer.from(encodedCaller, "base64url").toString("utf8")) as Caller; // The cast is safe because another manager wrote the value.
 }
 
-/**
- * The name is empty if an older manager forwarded the request. Older managers send no caller name and forward only
- * root's requests.
- */
+/** The name is empty in a manager's own request. */
 export function readCallerName(name: string): string {
   return name === "" ? "root" : name;
 }

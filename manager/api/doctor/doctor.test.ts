@@ -62,7 +62,7 @@ test("groups nodes with the same finding on one line", async () => {
 
 test("reports nodes that are outdated, are down, or send invalid responses", async () => {
   addNode("old\u001b[2J", { isFormer: true });
-  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*older version/) });
+  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*does not support the checks/) });
   addNode("odd", { reply: { results: [{ kind: "constructor" }] } });
   endpoint.manager.put(
     "node",
@@ -95,7 +95,6 @@ test("checks restic on every node only if a backup target exists", async () => {
   expect(exitCode).toBe(2);
   expect(stdout).toMatch(/restic +FAILED \(1 of 3\)/);
   expect(stdout).toContain("error: jammy: cannot run backups or restores; this node has restic 0.12: install");
-  expect(stdout).toContain("warning: former: runs an older version of Skein, so restic was not tested");
 });
 
 test.each([

@@ -117,7 +117,7 @@ class DoctorRun {
       this.report.add("node", [node], { cause, fix: "install HAProxy 2.6 or later", isWarning: true });
     }
     if (doctorQuery.isSupportedBy(client)) return true;
-    const cause = "runs an older version of Skein and was not tested";
+    const cause = "does not support the checks, and was not tested";
     this.report.add("node", [node], { cause, fix: "upgrade the node", isWarning: true });
     return false;
   }

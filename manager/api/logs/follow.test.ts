@@ -54,11 +54,6 @@ test("stops retrying when the service is removed during a leader election", asyn
   expect(paths).toEqual(["/services/web/logs", ...Array(3).fill("/services/fullid/logs")]);
 });
 
-test("fails when the new leader is too old to resume the stream", async () => {
-  const { text } = await follow(leaderWithLine("a\n"), response(200, "a\n"));
-  expect(text).toMatch(/^a\n.*lost.*\n.*the new leader runs an older version of Skein\n$/);
-});
-
 test("fails when the client's manager is demoted", async () => {
   expect((await follow(leaderWithLine("a\n"))).text).toContain(
     "failed to resume the log stream: This node is not a swarm manager",

@@ -6,7 +6,6 @@ import { getField } from "../../../base/json.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
-import { explainOlderLeaderResponse } from "../compat/log-stream.ts";
 import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert/log.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { chunkByLines } from "../http/streams.ts";
@@ -149,8 +148,6 @@ class ResumableLogStream {
         const { response } = connection;
         if (response.headers[recordsHeader] !== undefined) return connection;
         const message = await readErrorMessage(connection);
-        const olderLeaderReason = explainOlderLeaderResponse(response.status, message);
-        if (olderLeaderReason !== undefined) return olderLeaderReason;
         if (response.status < 500) return String(message);
       } catch (error) {
         if (error instanceof SkeinError && (error.http < 500 || permanentErrors.includes(error.code)))

@@ -8,8 +8,7 @@ import { readJson } from "../http/body.ts";
 /*
  * The resumable protocol for `logs --follow`. The manager that serves the client uses this protocol to read logs from
  * the leader, and selects it with a request header. The request carries the client's position in each log, and the
- * response has one JSON record per line. A leader that runs an older version ignores the header and responds in
- * Docker's format.
+ * response has one JSON record per line.
  */
 
 export const recordsHeader = "skein-log-records";

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { getOriginQuery } from "../../../client/compose/compat/origin-query.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
 
@@ -11,8 +10,8 @@ const spec = parseServiceSpec({
 
 /** Without `services`, the request comes from the docker CLI. */
 function deploy(composeFile, services) {
-  const compose = { services, networks: { monitoring: { external: true } } };
-  const query = services && getOriginQuery({ stack: "shop", compose, pruned: [] }, "web");
+  // The CLI of 0.3 sends this query if it deploys the services itself.
+  const query = services && { stackNames: Object.keys(services).sort().join() };
   const call = {
     method: "POST",
     query: new URLSearchParams(query),

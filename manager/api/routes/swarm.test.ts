@@ -263,7 +263,7 @@ describe("info, ping, version, status", () => {
   test("the status route reports the node and the managers", async () => {
     expect(await endpoint.get("/skein/v1/status")).toMatchObject({
       status: 200,
-      value: { Node: { Version: "0.1.0", Role: "manager" }, Cluster: { Nodes: 0, Managers: [] } },
+      value: { Node: { Version: "0.4.0", Role: "manager" }, Cluster: { Nodes: 0, Managers: [] } },
     });
   });
 

@@ -42,6 +42,7 @@ async function ping(context: LocalContext, call: Call): Promise<ApiResponse> {
     "cache-control": "no-cache, no-store, must-revalidate",
     pragma: "no-cache",
     "skein-features": "idempotency-key",
+    "skein-version": context.version,
     "builder-version": builder ?? "1",
     swarm: formatSwarmHeader(context.node.state()),
   };

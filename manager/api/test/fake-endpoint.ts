@@ -50,7 +50,7 @@ export class FakeEndpoint {
     this.api = createApi({
       node: this.node,
       engineSocket: this.engineSocket,
-      version: "0.1.0",
+      version: "0.4.0",
       log: { warn: note, error: note },
       clock: { now: () => this.now(), monotonic: () => 0 },
       random: { bytes: (count) => new Uint8Array(count), fraction: () => 0.5 },

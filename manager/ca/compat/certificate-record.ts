@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { Instant } from "../../../base/clock.ts";
 import type { CertificateRecord } from "../../../model/node/node.ts";
 import { getSigningTime } from "../renewal.ts";

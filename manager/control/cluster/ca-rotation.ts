@@ -3,7 +3,6 @@ import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { RootChange } from "../../../model/cluster/root-ca.ts";
 import type { Node, TlsDescription } from "../../../model/node/node.ts";
-import { requireRotationSupport } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster } from "../check.ts";
 
@@ -27,7 +26,6 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   // Reject the change unless the new root CA was cross-signed by the current root CA. The current root CA differs if
   // another rotation has finished since the cross-signing.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
-  if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
 }
 

@@ -14,18 +14,12 @@ import {
   getBlocksInUse,
   getMeshBlock,
 } from "../../../overlay-net/ipam/node-index.ts";
-import {
-  requireAutolock,
-  requireManagerNetworkSupport,
-  requireManagerRouteSupport,
-} from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { EntrySize } from "../../store/entry-size.ts";
 import { done, getCluster, listHostNetworks, listSubnets, requireCurrentVersion, requireRow } from "../check.ts";
 import { type Context, keepsQuorum } from "../context.ts";
 import { requireEncryption } from "../network/encryption.ts";
 import { withTlsInfo } from "./ca-rotation.ts";
-import { isAutolocked } from "./unlock-keys.ts";
 
 /**
  * Creates the stored node when a joining node gets its certificate. Updates the stored node instead if the node repeats
@@ -42,10 +36,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
   }
   rejectOtherIpFamily(draft, dataPathAddress);
   rejectMeshOverlap(draft, description?.networks ?? []);
-  if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...descriptionField });
-  requireEncryption(draft, { id: nodeId, ...descriptionField }, role);
-  if (role === "manager") requireManagerNetworkSupport(draft, descriptionField);
-  if (role === "manager") requireManagerRouteSupport(draft, descriptionField);
+  requireEncryption(draft, { id: nodeId, ...descriptionField });
   const nodeIndex = allocateFreeNodeIndex(draft);
   draft.put("node", {
     id: nodeId,
@@ -65,12 +56,7 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
   const node = requireRow(draft, "node", command.id);
   requireCurrentVersion(draft, "node", node, command.version);
   if (node.spec.Role === "manager" && command.spec.Role === "worker") validateDemotion(draft, node, context);
-  if (node.spec.Role === "worker" && command.spec.Role === "manager") {
-    if (isAutolocked(draft)) requireAutolock(node);
-    requireEncryption(draft, node, "manager");
-    requireManagerNetworkSupport(draft, node);
-    requireManagerRouteSupport(draft, node);
-  }
+  if (node.spec.Role === "worker" && command.spec.Role === "manager") requireEncryption(draft, node);
   // A change of availability discards past failures, so that a repaired node can be used again at once.
   const { recentDowns: _downs, startFailure: _failure, ...withoutFailures } = node;
   const kept = command.spec.Availability === node.spec.Availability ? node : withoutFailures;

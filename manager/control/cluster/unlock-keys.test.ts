@@ -1,10 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { getVersion, joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 let harness: TestLeader;
 beforeEach(() => {
@@ -65,19 +64,4 @@ test("limits the number of stored keys", () => {
   for (let at = 0; at < limits.unlockKeysMax + 5; at += 1) harness.mustRun(update(true, `key ${at}`, true));
   reveal(`key ${limits.unlockKeysMax + 4}`);
   expect(keys()).toHaveLength(limits.unlockKeysMax);
-});
-
-test("rejects autolock when a manager does not support it", () => {
-  const older = "runs a version of Skein that does not support autolock";
-  harness.mustRun(joinCommand("m2", "manager"));
-  expect(() => harness.mustRun(update(true, "a"))).toThrow(`node m2 ${older}`);
-  expect(keys()).toEqual([]);
-  const spec = { Labels: {}, Role: "worker", Availability: "active" } as const;
-  const demoted = { kind: "updateNode", id: asId<"node">("m2"), spec } as const;
-  harness.mustRun({ ...demoted, version: getVersion(harness.state, "node", "m2") });
-  harness.mustRun(update(true, "a"));
-  const promoted = { ...demoted, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.mustRun({ ...promoted, version: getVersion(harness.state, "node", "m2") })).toThrow(older);
-  expect(() => harness.mustRun(joinCommand("m3", "manager"))).toThrow(older);
-  harness.mustRun(joinCommand("w1", "worker"));
 });

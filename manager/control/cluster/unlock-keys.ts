@@ -4,8 +4,6 @@ import { limits } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
-import { isOrWillBeManager } from "../../../model/node/node.ts";
-import { requireAutolock } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster } from "../check.ts";
 
@@ -20,7 +18,6 @@ export function getUpdatedUnlockKeys(
   if (!command.spec.EncryptionConfig.AutoLockManagers) return isAutolocked(draft) ? { toldUnlockKey: "" } : {};
   const isEnabling = !isAutolocked(draft);
   if (!isEnabling && command.rotatesUnlockKey !== true) return {};
-  if (isEnabling) for (const node of draft.nodes()) if (isOrWillBeManager(node)) requireAutolock(node);
   const newest = assertPresent(command.newUnlockKey, "a new unlock key");
   return { unlockKeys: [newest, ...(getCluster(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }

@@ -140,17 +140,6 @@ test.each(["ingress", "host"] as const)(
   },
 );
 
-test("rejects encrypted networks when a manager runs an older version", () => {
-  const rejection = /node [mw]2 lacks it: .* upgrade the node/;
-  expect(() => swarm().node("m2").network("secret")).toThrow(rejection);
-  const harness = swarm().node("w2");
-  harness.network("secret");
-  expect(() => harness.node("m2")).toThrow(rejection);
-  const { id, meta, spec } = assertPresent(harness.state.node(asId("w2")), "w2");
-  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.mustRun(promotion)).toThrow(rejection);
-});
-
 test.each([incapableNode, undefined])(
   "rejects an encrypted routing mesh when a node lacks encryption support (node reports %o)",
   (reported) => {
@@ -196,25 +185,8 @@ test("distributes a node's new WireGuard key immediately", () => {
   expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("does not send routing mesh ports to a downgraded node when the mesh is encrypted", () => {
-  const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
-  const { told: assigned } = follow(harness);
-  expect(assigned("w1", "port/tcp/8080")).toBeDefined();
-  harness.node("w1");
-  expect(assigned("w1", "port/tcp/8080")).toBeUndefined();
-});
-
 test("validates the WireGuard public key that a node reports", () => {
   const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
   expect([parsed(), parsed(capableNode)]).toEqual([undefined, capableNode]);
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
-});
-
-test("does not send the encryption secret to a node that runs an older version", () => {
-  const harness = swarm().node("w1");
-  harness.network("secret");
-  const { self } = follow(harness);
-  expect(self("w1")).toHaveProperty("encryption.secret", "");
-  harness.node("w1", capableNode);
-  expect(self("w1")).toHaveProperty("encryption", harness.encryption);
 });

@@ -1,17 +1,15 @@
 import { invalid, precondition } from "../../../base/error.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
-import { lacksCapability } from "../../../model/compat/capabilities.ts";
 import {
   type ClusterEncryption,
   encryptionLabels,
-  getEncryption,
   getEncryptionProblem,
   isEncrypted,
   isMeshEncrypted,
   requestsEncryption,
 } from "../../../model/network/encryption.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
-import type { Node, Role } from "../../../model/node/node.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster } from "../check.ts";
@@ -33,29 +31,20 @@ export function updateEncryption(draft: Draft, context: Context): void {
   draft.put("cluster", { ...cluster, encryption });
   if (covers === "nothing") return;
   rejectPublishedPort(draft, port);
-  if (before?.covers === covers || before?.covers === "mesh") return;
-  for (const node of draft.nodes()) requireEncryption(draft, node, node.manager ? "manager" : node.spec.Role);
+  if (before?.covers !== "mesh") for (const node of draft.nodes()) requireEncryption(draft, node);
 }
 
 /**
- * Throws PRECONDITION if the node lacks the encryption support that the cluster requires for this role. A node that has
+ * Throws PRECONDITION if the node lacks the encryption support that an encrypted routing mesh requires. A node that has
  * not reported its description yet is assumed to support encryption.
  */
-export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
-  const cluster = getCluster(draft);
+export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">): void {
   const problem = getEncryptionProblem(node);
-  if (getEncryption(cluster) === undefined || node.description === undefined || problem === undefined) return;
+  if (!isMeshEncrypted(getCluster(draft)) || node.description === undefined || problem === undefined) return;
   const name = node.description.hostname || node.id;
-  if (isMeshEncrypted(cluster)) {
-    throw precondition(
-      `an encrypted routing mesh requires encryption support on every node, but node ${name} lacks it: ${problem}`,
-    );
-  }
-  if (role === "manager" && lacksCapability(node, "encryption")) {
-    throw precondition(
-      `encrypted networks require encryption support on every manager, but node ${name} lacks it: ${problem}`,
-    );
-  }
+  throw precondition(
+    `an encrypted routing mesh requires encryption support on every node, but node ${name} lacks it: ${problem}`,
+  );
 }
 
 /**

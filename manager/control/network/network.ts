@@ -15,7 +15,6 @@ import { mtuOption } from "../../../overlay-net/container-networking.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../../overlay-net/ipam/vni.ts";
-import { requireLocalDriverSupport } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
 import { isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
@@ -133,7 +132,6 @@ function usesNetwork(task: Task): boolean {
  * using the same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
-  requireLocalDriverSupport(draft, spec.Driver);
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
     id: context.mint<"network">(),

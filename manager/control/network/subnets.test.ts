@@ -26,7 +26,6 @@ function create(harness: TestLeader, Config: Configs, more: Partial<NetworkSpec>
   return assertPresent(harness.state.get("network", submit(harness, { kind: "createNetwork", spec })), "the network");
 }
 
-/** Omitting `hasIpv6` simulates a node that runs an older version. */
 function withNode(harness: TestLeader, name: string, able: { readonly hasIpv6?: boolean } = {}): TestLeader {
   const join = joinCommand(name, name.startsWith("m") ? "manager" : "worker");
   const description = { ...assertPresent(join.description, "a description"), ...able };
@@ -133,20 +132,10 @@ test.each([
   ["fd00::/64", ["m1"]],
   ["10.2.0.0/24", ["m1", "w2"]],
 ])("schedules tasks only on nodes that support the network's second subnet (%s)", (Subnet, nodes) => {
-  const harness = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
+  const harness = withNode(upgraded(), "w2", { hasIpv6: false });
   create(harness, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
   submit(harness, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
   expect(new Set([...harness.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
-});
-
-test("rejects dual-stack networks when a manager runs an older version", () => {
-  expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
-  const harness = withNode(upgraded(), "w1");
-  create(harness, [], { EnableIPv6: true });
-  expect(() => withNode(harness, "m2")).toThrow("upgrade node m2");
-  const { id, meta, spec } = assertPresent(harness.state.get("node", "w1"), "the worker");
-  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => submit(harness, promotion)).toThrow("upgrade node w1");
 });
 
 test.each([

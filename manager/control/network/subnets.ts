@@ -8,14 +8,12 @@ import { getHostname, getHostSubnets } from "../../../model/node/description.ts"
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { allocateIpv6Pool } from "../../../overlay-net/ipam/subnet6.ts";
-import { requireMultiSubnetManagers } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks } from "../check.ts";
 
 /** Allocates the subnets and gateways of a new overlay network. */
 export function allocateSubnets(draft: Draft, spec: NetworkSpec): NetworkAddressing {
   const [config = {}, ...extraConfigs] = getIpamConfigs(spec, 4);
-  if (extraConfigs.length > 0 || requestsIpv6(spec)) requireMultiSubnetManagers(draft);
   const first = allocateIpv4Pool(draft, config, []);
   const pools = [first];
   for (const other of extraConfigs) pools.push(allocateIpv4Pool(draft, other, pools));

@@ -23,7 +23,6 @@ import { producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { requireHeldUpdateSupport } from "../../compat/requirements.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /*
@@ -35,13 +34,8 @@ import type { Draft } from "../../store/draft.ts";
  * Returns the initial update status of a new service. If the service has a release command, its tasks wait until that
  * command has succeeded.
  */
-export function getInitialUpdateStatus(
-  draft: Draft,
-  spec: ServiceSpec,
-  now: Instant,
-): Pick<ConfiguredService, "updateStatus"> {
+export function getInitialUpdateStatus(spec: ServiceSpec, now: Instant): Pick<ConfiguredService, "updateStatus"> {
   if (getServiceSettings(spec).release === undefined) return {};
-  requireHeldUpdateSupport(draft, spec);
   return { updateStatus: startRelease(now) };
 }
 
@@ -67,7 +61,6 @@ export function holdUpdate(
   const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
   const status = isHeld(before) ? continueHold(draft, before, next, options) : startHold(next, options.now);
   if (status === undefined) return next;
-  if (!isHeld(before)) requireHeldUpdateSupport(draft, next.spec);
   return withUpdateStatus(next, status);
 }
 

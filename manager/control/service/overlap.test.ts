@@ -6,7 +6,6 @@ import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
-import { enableStackRevisions } from "../../features/stacks/test/client.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
@@ -20,7 +19,6 @@ const labels = ["skein.follow=5m", "monitor=60", "label=com.docker.stack.namespa
 
 function createCluster({ hasVolumes }) {
   const cluster = new Simulation();
-  enableStackRevisions(cluster.leader);
   if (hasVolumes) {
     cluster.deploy(...labels).backUp();
   } else cluster.run({ kind: "createService", spec: serviceSpec("db", [...labels, "replicas=2", "delay=30"]) });

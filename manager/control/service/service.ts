@@ -37,7 +37,6 @@ import {
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
-import { requireBridgePortSupport } from "../../compat/requirements.ts";
 import type { ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
@@ -86,7 +85,7 @@ export function createService(
     ...(by === undefined ? {} : { revision: createRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...getNewJobFields(spec, context.now),
-    ...getInitialUpdateStatus(draft, spec, context.now),
+    ...getInitialUpdateStatus(spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
   return { id, warnings: [...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
@@ -264,7 +263,6 @@ export function validateAndResolveSpec(
   validateSchedulingSettings(spec, parseConstraints);
   const resolved = resolveSpec(draft, spec, service);
   rejectExclusiveNetworkConflicts(draft, resolved);
-  requireBridgePortSupport(draft, resolved);
   return resolved;
 }
 

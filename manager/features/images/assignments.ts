@@ -1,5 +1,4 @@
 import type { NodeId } from "../../../base/id.ts";
-import { hasCapability } from "../../../model/compat/capabilities.ts";
 import { listImageSourceNodes } from "../../../model/image/copies.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import type { BlobItem, ImageItem } from "../../../model/image/items.ts";
@@ -21,7 +20,6 @@ function buildImageItems(
   node: Node,
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
-  if (!hasCapability(node, "imageStore")) return [];
   const incomingTasks = listIncomingTasks(view, node.id, view.find("service", "trait", "moving"));
   const usedImages = [...activeTasks, ...incomingTasks].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...usedImages]);

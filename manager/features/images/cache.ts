@@ -1,6 +1,5 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { hasCapability } from "../../../model/compat/capabilities.ts";
 import { isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
 import type { BlobDescriptor, ImageContent, ImagePlatform, StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner } from "../../../model/image/lookup.ts";
@@ -28,9 +27,9 @@ export function getNodePlatform({ description }: Node): ImagePlatform {
   return { os, architecture: architectureNames.find(([pattern]) => pattern.test(architecture))?.[1] ?? architecture };
 }
 
-/** Returns the platforms of all nodes that can use the image store, so that a task can move to any of these nodes. */
+/** Returns the platforms of all nodes, so that a task can move to any of these nodes. */
 export function listClusterPlatforms(view: View): readonly ImagePlatform[] {
-  const nodes = [...view.nodes()].filter((node) => hasCapability(node, "imageStore"));
+  const nodes = [...view.nodes()].filter(({ description }) => description !== undefined);
   return [...new Map(nodes.map(getNodePlatform).map((platform) => [JSON.stringify(platform), platform])).values()];
 }
 

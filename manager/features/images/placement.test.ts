@@ -94,9 +94,9 @@ test("stops selecting more nodes when every selected node fails to copy the imag
   expect(scenario.image("a")?.targets).toHaveLength(4);
 });
 
-test("does not store an image on nodes that run an older version or have a full disk", () => {
+test("does not store an image on nodes that have a full disk", () => {
   scenario.describe("m1", { exhaustedDisks: ["/var/lib/skein"] });
-  scenario.describe("w1", { hasImageStore: false });
+  scenario.describe("w1", { fullDisks: ["/var/lib/skein"] });
   scenario.describe("w2", { fullDisks: ["/var/lib/skein"] });
   scenario.push("a", "app:1");
   expect(scenario.image("a")?.holders).toEqual(["w3", "w4"]);

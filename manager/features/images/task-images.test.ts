@@ -5,7 +5,6 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";
-import { explainService } from "../../plan/explain.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
 import { createDraft } from "../../store/draft.ts";
 import { apply } from "../../store/state.ts";
@@ -80,29 +79,6 @@ test("lets a node download only the blobs of the images that it stores or runs",
   expect(mayDownload("w4", "w3", request)).toBe(false);
   for (const body of [null, "a", {}, { ...request, digest: digestOf("secret") }, { image: [request.image] }])
     expect(mayDownload("w4", "m1", body)).toBe(false);
-});
-
-test("does not schedule a task that uses a pushed image on a node that runs an older version until the node is upgraded", () => {
-  scenario.describe("w4", { hasImageStore: false });
-  scenario.deploy("shop_web", "a", { stack: "shop", options: onW4 });
-  const { state } = scenario.world;
-  expect([...state.tasks()]).toMatchObject([
-    { status: { error: expect.stringContaining("pushed images not supported on 1 node") } },
-  ]);
-  const fits = [...state.services()].flatMap((service) => explainService(state, service));
-  expect(fits.find(({ hostname }) => hostname === "w4")?.reasons).toEqual([
-    expect.stringContaining("upgrade the node"),
-  ]);
-  scenario.describe("w4", { hasImageStore: true });
-  expect([...state.tasks()]).toMatchObject([{ nodeId: "w4" }]);
-});
-
-test("lets a node that runs an older version pull a cached image from the original registry", () => {
-  scenario.describe("w4", { hasImageStore: false });
-  scenario.stage("cached", { source: "postgres" });
-  scenario.deploy("db", "cached", { options: onW4 });
-  expect(getItems("w4", "task").map(({ storedImage }) => storedImage)).toEqual([undefined]);
-  expect(getItems("w4", "image")).toEqual([]);
 });
 
 test("makes the service's image available to the container that verifies a backup", () => {

@@ -4,7 +4,6 @@ import { limits } from "../../../base/limit.ts";
 import { type Alert, isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { listManagersWithout, requireCapability } from "../../../model/compat/capabilities.ts";
 import { respondCreated, respondNoContent } from "../../api/command-route.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
@@ -71,7 +70,6 @@ function addAlert(
 ): CommandResult {
   const alerts = [...draft.alerts()];
   const existing = alerts.find(({ url }) => url === alert.url);
-  if (isHeartbeat(alert)) requireCapability(listManagersWithout(draft.nodes(), "heartbeatAlerts"), "heartbeatAlerts");
   if (existing !== undefined && isHeartbeat(existing) !== isHeartbeat(alert)) {
     throw invalid(
       `this URL already receives ${isHeartbeat(existing) ? "heartbeats" : "alerts"}: remove it first with \`skein alert rm ${existing.id}\``,

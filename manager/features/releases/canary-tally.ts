@@ -1,4 +1,4 @@
-import type { AccessLogEntry, TaskTraffic } from "../../../model/http/node-status.ts";
+import type { TaskTraffic } from "../../../model/http/node-status.ts";
 import type { RequestCounts } from "./canary-decision.ts";
 
 const noRequests: RequestCounts = {
@@ -13,14 +13,10 @@ const noRequests: RequestCounts = {
 
 /** Counts the requests that one node's proxy has sent to the canary tasks during one update attempt. */
 export class ProxyTally {
-  /** The end time of the last access log entry that was read, according to the proxy's clock. */
-  cursor: number | undefined;
-  /** Whether the node reports counters. The access log of such a node is not read, because it has the same requests. */
-  hasCounters = false;
   /** Whether the proxy currently fails to connect to a canary task. */
   isUnreachable = false;
   #readings = new Map<string, { readonly first: TaskTraffic; readonly last: TaskTraffic }>();
-  /** The requests from the access log, and from counters that no longer exist. */
+  /** The requests from counters that no longer exist. */
   #finished = noRequests;
 
   get counts(): RequestCounts {
@@ -48,16 +44,7 @@ export class ProxyTally {
     // waiting. Otherwise, reloads would hide a task that hangs.
     const ended = [...before].filter(([key]) => !this.#readings.has(key));
     this.#finished = sumCounts([this.#finished, ...ended.map(([, { first, last }]) => subtract(last, first))]);
-    this.hasCounters = true;
     this.isUnreachable = entries.some(({ isUnreachable }) => isUnreachable);
-  }
-
-  addLogEntries(entries: readonly AccessLogEntry[]): void {
-    const failures = entries.filter(({ status }) => status < 0).length;
-    const errors = entries.filter(({ status }) => status >= 500).length;
-    const responses = entries.length - failures;
-    const added = { ...noRequests, responses, completed: responses, errors, failures };
-    this.#finished = sumCounts([this.#finished, added]);
   }
 }
 

@@ -4,7 +4,6 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { listManagersWithout, requireCapability } from "../../../model/compat/capabilities.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -142,7 +141,6 @@ function createRun(draft: Draft, { id, user, request }: CreateRun, { now, mint }
   // During a held update, the new version must not touch the data before its release command has succeeded.
   const service = getServingService(requireRow(draft, "service", id));
   const { spec } = service;
-  requireCapability(listManagersWithout(draft.nodes(), "oneOffTasks"), "oneOffTasks");
   validateServiceSpec({ ...spec, TaskTemplate: applyRunRequest(spec.TaskTemplate, request) });
   const slot = selectSlot(draft, service, request.Slot);
   const obstacle = findObstacle(draft, service, slot, request);

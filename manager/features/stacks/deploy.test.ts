@@ -8,7 +8,7 @@ import { findNotices } from "../../api/overview/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";
 import { managerFeature } from "./manager.ts";
-import { deployer, enableStackRevisions, StackClient } from "./test/client.ts";
+import { deployer, StackClient } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
 
 let cluster: StackCluster;
@@ -291,11 +291,6 @@ describe("check", () => {
     await expect(other.inspect(1)).rejects.toMatchObject({ http: 404 });
     for (const verb of ["deploy", "rollback", "parts"])
       await expect(other.send(verb)).rejects.toMatchObject({ http: 403 });
-  });
-
-  test("responds with status 501 while a manager runs an older version", async () => {
-    enableStackRevisions(cluster.world, false);
-    await expect(cluster.admin.deploy(chain(1))).rejects.toMatchObject({ http: 501 });
   });
 
   test("never changes another stack's secret", async () => {

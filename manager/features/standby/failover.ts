@@ -4,7 +4,6 @@ import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { describeMissingCapability, lacksCapability } from "../../../model/compat/capabilities.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -114,10 +113,6 @@ export function findStartProblem(view: View, service: Service, plan: FailoverPla
 /** Returns the reason why a selected copy must not replace the source's data. */
 function findReplacementProblem(view: View, service: Service, source: Source, to: NodeId): string | undefined {
   const { slot, from, volumes } = source;
-  const older = [...view.nodes()].find(
-    (node) => (node.manager !== undefined || node.id === to) && lacksCapability(node, "standbySelection"),
-  );
-  if (older !== undefined) return `${getNodeName(view, older.id)}: ${describeMissingCapability("standbySelection")}`;
   if (isNodeLost(view, to)) return `node ${getNodeName(view, to)} is down`;
   if (isNodeLost(view, from)) return undefined;
   const subject = `volume ${volumes.join(", ")} on ${getNodeName(view, from)}`;

@@ -1,10 +1,8 @@
-import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type StandbyDataRequest, standbyDataChannel } from "../../../model/volume/standby-protocol.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
-import { requireStandbyManagers } from "./compat/requirements.ts";
 import { createStandbyController } from "./io/standby-controller.ts";
 import { rejectRemovalWithCopy } from "./kept-copies.ts";
 import { explainOutage } from "./outage.ts";
@@ -25,9 +23,5 @@ export const managerFeature: ManagerFeature = {
   channels: { [standbyDataChannel]: authorizeData },
   explainOutage,
   checkNodeRemoval: rejectRemovalWithCopy,
-  checkService: (draft, spec, { service }) => {
-    const wasEnabled = service !== undefined && getStandbyPolicy(service.spec) !== undefined;
-    if (getStandbyPolicy(spec) !== undefined && !wasEnabled) requireStandbyManagers(draft);
-    return listSpecWarnings(draft, spec, service?.id);
-  },
+  checkService: (draft, spec, { service }) => listSpecWarnings(draft, spec, service?.id),
 };

@@ -196,13 +196,11 @@ test("alerts when the copy is too old", () => {
   expect(cluster.problems()).toMatchObject([{ title: "The standby copy of db is too old" }]);
 });
 
-test("skips older nodes, and alerts when no node is suitable", () => {
-  expect(() => createCluster(["m1"])).toThrow("manager m1 runs an older version");
-  const cluster = createCluster(["w2"]);
-  cluster.update("constraint=node.hostname!=m1");
+test("alerts when no node is suitable", () => {
+  const cluster = createCluster();
+  cluster.update("constraint=node.hostname==w1");
   cluster.refresh();
   expect(cluster.problems()).toMatchObject([{ title: "The standby copy of db cannot be used" }]);
-  expect(createCluster(["w1"]).problems()).toMatchObject([{ cause: expect.stringContaining("w1: this version") }]);
 });
 
 test.each([

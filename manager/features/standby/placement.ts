@@ -3,7 +3,6 @@ import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { describeMissingCapability, lacksCapability } from "../../../model/compat/capabilities.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -32,7 +31,6 @@ import {
   findActiveStandby,
   findSource,
   findStandbyNodeProblem,
-  getNodeName,
   hasSameVolumes,
   isSourceLost,
   type Source,
@@ -113,9 +111,6 @@ function chooseNode(
   source: Source,
   previous: NodeId | undefined,
 ): { readonly to: NodeId } | { readonly error: string } {
-  const sourceNode = view.node(source.from);
-  if (sourceNode !== undefined && lacksCapability(sourceNode, "standby"))
-    return { error: `${getNodeName(view, source.from)}: ${describeMissingCapability("standby")}` };
   let check: ReturnType<typeof createPlacementCheck> | undefined;
   const findObstacle = (node: Node): string | undefined => {
     const problem = findStandbyNodeProblem(view, service, source, node.id);

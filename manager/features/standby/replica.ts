@@ -3,7 +3,6 @@ import type { NodeId } from "../../../base/id.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { describeMissingCapability, hasCapability } from "../../../model/compat/capabilities.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -133,17 +132,11 @@ export function listSelectableCopies(view: View, service: Service, source: Sourc
 
 /** Returns the reason why the replica could not switch to a copy on that node. Free capacity is not checked. */
 export function findStandbyNodeProblem(view: View, service: Service, source: Source, to: NodeId): string | undefined {
-  const problem = findTargetProblem(view, service, { ...source, to }) ?? findVersionProblem(view, to);
+  const problem = findTargetProblem(view, service, { ...source, to });
   if (problem !== undefined) return problem;
   const hostname = getNodeName(view, to);
   const kept = source.volumes.find((name) => getOldCopy(view.volume(volumeId(to, name)))?.keptFor !== undefined);
   return kept && `volume ${kept} on ${hostname} is kept after a failed move: remove it if its data is not needed`;
-}
-
-export function findVersionProblem(view: View, id: NodeId): string | undefined {
-  const node = view.node(id);
-  if (node === undefined || hasCapability(node, "standby")) return undefined;
-  return `${getNodeName(view, id)}: ${describeMissingCapability("standby")}`;
 }
 
 /** A removed node's hostname remains in the records of its volumes. */

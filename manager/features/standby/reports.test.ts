@@ -25,7 +25,6 @@ function setUp() {
   const join = (name: string, host: string): void => {
     cluster.run({ ...joinCommand(host, "worker"), nodeId: asId(name) });
     cluster.join(name, host);
-    cluster.describeNode(asId(name));
   };
   const report = (name: string, standbyId = id, names = ["wal", "data"]): void => {
     const nodeId = asId<"node">(name);

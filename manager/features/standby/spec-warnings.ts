@@ -1,7 +1,6 @@
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { lacksCapability } from "../../../model/compat/capabilities.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
@@ -70,9 +69,6 @@ function describeMissingNode(view: View, spec: ServiceSpec): string | undefined 
   );
   if (large.length < 2)
     return `${subject}, because its reservations fit on fewer than two nodes: lower the reservations`;
-  const older = large.filter((node) => lacksCapability(node, "standby"));
-  if (large.length - older.length < 2)
-    return `${subject} until you upgrade Skein on ${older.map(getHostname).join(", ")}`;
   const unavailable = large.filter((node) => node.spec.Availability !== "active" || node.status.state === "down");
   const usableCount = large.length - unavailable.length;
   if (usableCount < 2)

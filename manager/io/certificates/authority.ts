@@ -8,6 +8,7 @@ import type { IssuedCertificate } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
+import { findVersionProblem } from "../../../model/node/version.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { getCallerIdentity } from "../../authz/node-rpc.ts";
@@ -213,6 +214,8 @@ async function registerNode(
   signal: AbortSignal,
 ): Promise<void> {
   const description = request.description?.length ? parseDescription(request.description) : undefined;
+  const problem = description && findVersionProblem("the joining node", description);
+  if (problem !== undefined) throw new SkeinError("PRECONDITION", { reason: problem });
   const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const descriptionField = description === undefined ? {} : { description: { ...description, tls: issued.tls } };

@@ -131,20 +131,6 @@ test("waits for a manager whose Docker Engine is down", () => {
   expect(rotation.step()).toEqual({ kind: "finish" });
 });
 
-test("rejects a CA rotation while connected nodes run an older version", () => {
-  const rotation = new TestRotation();
-  rotation.report(w1, { followsRoot: false });
-  expect(rotation.to("second")).toMatchObject({
-    http: 400,
-    message: expect.stringMatching(
-      /older version of Skein do not support CA rotation: host-w1\. Upgrade or remove them first/,
-    ),
-  });
-  expect(rotation.cluster.nextRoot).toBeUndefined();
-  rotation.report(w1, { followsRoot: false, state: "down" });
-  expect(rotation.to("second")).toBeUndefined();
-});
-
 test("does not finish a CA rotation that a newer rotation has replaced", () => {
   const rotation = new TestRotation();
   const first = rotation.cluster.rootCa.certificate;

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../../base/id.ts";
-import { olderNodeDrainDelayMs } from "../../../model/compat/nodes.ts";
 import { getItemKey } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
@@ -115,16 +114,6 @@ test("times out the drain when a node that runs a client is unreachable", async 
   expect(countDraining()).toBe(1);
   await vi.advanceTimersByTimeAsync(1);
   expect(countDraining()).toBe(0);
-});
-
-test("waits a fixed time for a node that runs an older version and cannot confirm drains", async () => {
-  const { run, send, countDraining, w2 } = createCluster();
-  w2.queryClient.open([]);
-  run("scale web 2");
-  await send(olderNodeDrainDelayMs - 1);
-  expect(countDraining()).toBe(1);
-  await vi.advanceTimersByTimeAsync(10);
-  expect([countDraining(), w2.requests]).toEqual([0, 0]);
 });
 
 test("does not wait for a node that is down", async () => {

@@ -1,5 +1,4 @@
 import type { NodeId } from "../../../base/id.ts";
-import { olderNodeDrainDelayMs } from "../../../model/compat/nodes.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { drainQuery } from "../../../model/parse/node-queries.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
@@ -98,7 +97,6 @@ export class DrainCoordinator {
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waitingDrains);
     else if (drainQuery.isSupportedBy(queryClient))
       void this.#sendRequest(node, queryClient, takeFirstBatch(waitingDrains));
-    else if (queryClient !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
   }
 
   async #sendRequest(node: NodeId, queryClient: NodeClient | undefined, batch: readonly PendingDrain[]): Promise<void> {
@@ -138,10 +136,6 @@ export class DrainCoordinator {
 
 function getAge({ startedAt }: PendingDrain): number {
   return performance.now() - startedAt;
-}
-
-function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
-  return getAge(pending) >= olderNodeDrainDelayMs;
 }
 
 function takeFirstBatch(waitingDrains: readonly PendingDrain[]): readonly PendingDrain[] {

@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { Session, type SessionCall, type SessionPort } from "./session.ts";
@@ -97,4 +97,27 @@ test("derives a node's heartbeat timeout from its current heartbeat period", () 
   line.emit("data", { reports: { reports: [], sequence: 2 } });
   expect(recordHeartbeat).toEqual([5_000, 5_000, 1_000, 1_000]);
   expect(line.periods).toEqual([5_000, 1_000]);
+});
+
+test.each([
+  ["0.2.9", true],
+  [undefined, true],
+  ["0.3.0-rc.1", false],
+  ["0.3.0", false],
+])("keeps the session of a node with version %s open, and withholds its assignments: %s", (version, isTooOld) => {
+  const seen: Observation[] = [];
+  const getAssignments = vi.fn(() => ({ own: new Map(), shared: [] }));
+  const observe = async (observation: Observation) => void seen.push(observation);
+  const line = new FakeStream();
+  const port = { ...quiet, isCaughtUp: () => true, getAssignments, observe };
+  const session = new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast is safe because the fake stream has everything that a session uses.
+  const description = Buffer.from(JSON.stringify({ engineLabels: { "skein.version": version } }));
+  line.emit("data", { hello: { description, topics: ["drain"] } });
+  line.emit("data", { describe: { description } });
+  const status = isTooOld
+    ? { state: "disconnected", message: expect.stringContaining("all nodes to 0.3 first") }
+    : { state: "ready" };
+  expect(seen).toMatchObject([status, status]);
+  expect(line.periods[0]).toBe(1_000);
+  expect([getAssignments.mock.calls.length > 0, session.queryClient.supports("drain")]).toEqual([!isTooOld, !isTooOld]);
 });

@@ -3,14 +3,14 @@ import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits, times } from "../../../base/limit.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
-import { type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
+import { type NodeDescription, type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
+import { findVersionProblem } from "../../../model/node/version.ts";
 import {
   parseDataPathAddress,
   parseDescription,
   parseReport,
   sanitizeText,
 } from "../../../model/parse/node-message.ts";
-import { proxyDrainQuery } from "../../../model/parse/node-queries.ts";
 import { FragmentReceiver, FragmentSender } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
@@ -62,8 +62,7 @@ export class Session {
   #stream: AssignmentStream | undefined;
   readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
   /**
-   * Splits large messages into fragments. Undefined if the worker runs an older version that does not support
-   * fragments.
+   * Splits large messages into fragments. Undefined unless the worker's Hello accepts them.
    */
   #sender: FragmentSender | undefined;
   /** True if the worker needs another update once the in-flight assignments have been sent. */
@@ -74,6 +73,7 @@ export class Session {
   #lastCommit: Promise<void> = Promise.resolve();
   /** The address of the follower that relays this session. Empty for a direct connection. */
   #relay = "";
+  #versionProblem: string | undefined;
   #isHelloAccepted = false;
   #isBufferFull = false;
   #hasEnded = false;
@@ -108,6 +108,14 @@ export class Session {
     for (const event of ["cancelled", "error", "close"] as const) call.on(event, onClosed);
   }
 
+  /**
+   * True if the node's version is too old. Such a node gets no assignments or requests. Its session stays open, because
+   * its tasks would otherwise be replaced while their containers keep running.
+   */
+  get isTooOld(): boolean {
+    return this.#versionProblem !== undefined;
+  }
+
   /** The node's status while this session is open and the node can run tasks. */
   protected get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
     return { state: "ready", message: this.#relay && `connected to the leader through the manager at ${this.#relay}` };
@@ -119,6 +127,7 @@ export class Session {
     if (
       stream === undefined ||
       !this.#isHelloAccepted ||
+      this.isTooOld ||
       this.#isBufferFull ||
       this.#hasEnded ||
       !this.#port.isCaughtUp()
@@ -132,13 +141,7 @@ export class Session {
       return;
     }
     this.#sendManagers();
-    // Do not send proxy assignments to a node that was just downgraded to a version without the proxy, because that
-    // version would write the proxy's private keys to disk. The node's stored description is unreliable here: it lists
-    // proxy support until the new description is committed.
-    const isProxyUnsupported = desired.proxy !== undefined && !proxyDrainQuery.isSupportedBy(this.queryClient);
-    const parts = stream.next(
-      isProxyUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
-    );
+    const parts = stream.next(desired);
     this.#needsUpdate = stream.payloadsFollow;
     for (const assignments of parts) {
       if (this.#sender === undefined) this.send({ assignments });
@@ -177,7 +180,7 @@ export class Session {
     if (hello != null) this.#handleHello(hello);
     else if (!this.#isHelloAccepted)
       this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
-    else if (describe != null) this.#observe(this.#buildNodeStatus({ description: describe.description ?? undefined }));
+    else if (describe != null) this.#observe(this.#buildNodeStatus({ description: readDescription(describe) }));
     else if (reports != null) this.#handleReports(reports);
     else if (reply != null) this.queryClient.handleReply(reply);
     else if (unable != null) this.#observe(this.#buildDisconnectStatus("down", sanitizeText(unable.reason ?? "")));
@@ -199,14 +202,15 @@ export class Session {
       });
     }
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
-    const description = hello.description ?? undefined;
+    const description = readDescription(hello);
+    this.#versionProblem = description && findVersionProblem("this node", description);
     this.#relay = sanitizeText(hello.relay ?? "");
     // A relayed connection comes from the follower's address, so the node keeps its stored address.
     const address = this.#relay === "" ? getAddress(this.#call.getPeer()) : undefined;
     this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
-    this.queryClient.open(hello.topics ?? []);
+    if (!this.isTooOld) this.queryClient.open(hello.topics ?? []);
     if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
   }
 
@@ -239,16 +243,18 @@ export class Session {
   }
 
   #buildNodeStatus(report: {
-    readonly description?: Uint8Array | undefined;
+    readonly description?: NodeDescription | undefined;
     readonly dataPathAddress?: string;
     readonly address?: string | undefined;
     readonly unable?: string;
   }): Observation {
-    const description = report.description?.length ? parseDescription(report.description) : undefined;
+    const { description } = report;
+    const message = this.#versionProblem;
+    const status = message === undefined ? this.connectedStatus : ({ state: "disconnected", message } as const);
     return {
       kind: "nodeStatus",
       nodeId: this.node,
-      ...(report.unable ? { state: "down", message: sanitizeText(report.unable) } : this.connectedStatus),
+      ...(report.unable ? { state: "down", message: sanitizeText(report.unable) } : status),
       ...(report.address === undefined ? {} : { address: report.address }),
       ...(report.dataPathAddress ? { dataPathAddress: report.dataPathAddress } : {}),
       ...(description === undefined ? {} : { description }),
@@ -272,6 +278,10 @@ export class LockedManagerSession extends Session {
     const message = "this manager is locked: run `docker swarm unlock` on it; its tasks keep running";
     return { state: "disconnected", message };
   }
+}
+
+function readDescription({ description }: skein.v1.Describe.$Properties): NodeDescription | undefined {
+  return description?.length ? parseDescription(description) : undefined;
 }
 
 /** Extracts the IP address from a grpc-js peer string ("address:port"). */

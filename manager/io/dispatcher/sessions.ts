@@ -62,8 +62,10 @@ export class Sessions {
     return [...this.#sessions.keys()];
   }
 
+  /** Returns undefined unless the node has a session that can handle requests. */
   get(node: NodeId): Session | undefined {
-    return this.#sessions.get(node);
+    const session = this.#sessions.get(node);
+    return session?.isTooOld === true ? undefined : session;
   }
 
   /** Closes the session of a node whose heartbeat timed out. The node must register again when it reconnects. */

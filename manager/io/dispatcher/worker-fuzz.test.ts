@@ -106,7 +106,7 @@ function description(hostname: string) {
     memoryBytes: 2e9,
     engineVersion: "20.10",
     ...{
-      engineLabels: { disk: "ssd" },
+      engineLabels: { disk: "ssd", "skein.version": "0.4.0" },
       plugins: [{ type: "Volume", name: "local" }],
       listening: [22],
       networks: ["10.9.0.0/24"],

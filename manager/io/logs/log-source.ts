@@ -8,7 +8,6 @@ import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, LogTask } from "../../api/backend.ts";
 import type { Session } from "../dispatcher/session.ts";
 import { AsyncQueue } from "../leader/async-queue.ts";
-import { SearchFallback } from "./compat/search.ts";
 
 export interface RelayPort {
   readonly view: () => View;
@@ -80,7 +79,6 @@ export class LogReader {
   readonly #registry: Map<string, LogSource>;
   readonly #sources = new Set<LogSource>();
   readonly #pausedCalls = new Set<{ resume(): unknown }>();
-  readonly #searchFallback = new SearchFallback();
   readonly #closed = new AbortController();
 
   constructor(port: RelayPort, registry: Map<string, LogSource>) {
@@ -104,17 +102,7 @@ export class LogReader {
   open(task: LogTask, request: Omit<LogsRequest, "target">, listener: SourceListener): LogSource | undefined {
     const session = this.#port.sessionOf(task.nodeId);
     if (session === undefined || this.#closed.signal.aborted) return undefined;
-    const { follow, stdout, stderr, since, search } = request;
-    const { matches, tail, warning } = this.#searchFallback.plan(
-      this.#port.view(),
-      task.nodeId,
-      session.queryClient,
-      request,
-    );
-    if (warning !== undefined) {
-      const { id: taskId, serviceId, nodeId } = task;
-      this.records.push({ kind: "warning", nodeId, serviceId, taskId, at: this.#port.now(), message: warning });
-    }
+    const { follow, stdout, stderr, since, search, tail } = request;
     const source: LogSource = {
       id: this.#port.mint(),
       node: task.nodeId,
@@ -124,7 +112,7 @@ export class LogReader {
       isFull: listener.isFull,
       resume: () => undefined,
       onLine: (line) => {
-        if (this.#sources.has(source) && (matches?.(line.text) ?? true)) listener.onLine(line);
+        if (this.#sources.has(source)) listener.onLine(line);
       },
       onEnd: (end) => {
         if (this.#remove(source)) listener.onEnd(end);

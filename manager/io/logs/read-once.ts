@@ -22,7 +22,7 @@ export function readLogsOnce(reader: LogReader, request: LogsRequest, port: Rela
       reader.records.push({ kind: "error", message: `${incompleteLogWarning}: ${[...problems].join(", ")}` });
     reader.close();
   };
-  // Apply `until` on the leader, so that the option also works with workers that run an older version.
+  // Apply `until` on the leader, because the log request to a worker has no such field.
   const until = request.until === undefined ? undefined : parseSince(request.until);
   const open = (task: LogTask, input: MergeInput): (() => void) => {
     const onEnd = (end: LogStreamOutcome): void => {

@@ -1,7 +1,5 @@
 import { connect, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { View } from "../../../model/cluster/view.ts";
-import { lacksCapability } from "../../../model/compat/capabilities.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import { type AccessOptions, checkCaller } from "../../authz/node-rpc.ts";
 import { toAuthenticatedCall } from "./channel-connection.ts";
@@ -14,13 +12,9 @@ const keepAliveMs = 30_000;
  * The follower's end of a relayed connection (see proto/leader-relay.ts). Only nodes of this swarm are relayed, and only
  * to the current leader. Any other connection is closed.
  */
-export function relayToLeader(
-  socket: TLSSocket,
-  access: Omit<AccessOptions, "view"> & { view(): View },
-  leaderAddress: string | undefined,
-): void {
+export function relayToLeader(socket: TLSSocket, access: AccessOptions, leaderAddress: string | undefined): void {
   const denial = checkCaller(access, "node", toAuthenticatedCall(socket), { allowsLocked: true });
-  if (denial !== undefined || leaderAddress === undefined || isOlderVersion(access.view(), leaderAddress)) {
+  if (denial !== undefined || leaderAddress === undefined) {
     socket.destroy();
     return;
   }
@@ -29,10 +23,6 @@ export function relayToLeader(
   leader.once("data", () => leader.setTimeout(0));
   forward(socket, leader);
   forward(leader, socket);
-}
-
-function isOlderVersion(view: Pick<View, "nodes">, address: string): boolean {
-  return [...view.nodes()].some((node) => node.manager?.address === address && lacksCapability(node, "leaderRelay"));
 }
 
 function forward(from: Socket, to: Socket): void {

@@ -31,7 +31,7 @@ export async function findHostObstacle(
   return port && describeUsedPort(port, hostname);
 }
 
-/** Runs `findHostObstacle` for an API request. A node that runs an older version is not checked. */
+/** Runs `findHostObstacle` for an API request. A node without a session is not checked. */
 export function queryHostObstacle(
   manager: ManagerBackend,
   service: Service,

@@ -1,5 +1,3 @@
-import { assertPresent } from "../../../base/assert.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { getTaskRegistryAuth, isHeld } from "../../../model/release/hold.ts";
 import { getAuthForImage } from "../../../model/service/registry-auth.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
@@ -17,14 +15,14 @@ import { getNextTask } from "../../volume/copies.ts";
 export function buildImageTask(
   view: IndexedView,
   { stored, service }: { readonly stored: Service; readonly service: ConfiguredService },
-  { slot, to }: { readonly slot: number; readonly to: NodeId },
+  { slot }: { readonly slot: number },
 ): TaskItem {
   const spec = getTaskSpec(service);
   // The image that the replicas run during a held update may be in another registry than the new image.
   const [replica] = isHeld(service) ? listSlotReplicas(view, service, slot) : [];
   const auth = replica === undefined ? service.registryAuth : getTaskRegistryAuth(stored, replica);
   const registryAuth = auth && getAuthForImage(auth, spec.ContainerSpec.Image);
-  return withStoredImage(view, assertPresent(view.node(to), "the target node"), {
+  return withStoredImage(view, {
     ...getNextTask(service, slot),
     kind: "task",
     spec,

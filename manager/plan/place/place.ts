@@ -3,7 +3,6 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { withBlockedReason } from "../../../model/compat/blocked-reason.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
-import { needsImageStore } from "../../../model/image/lookup.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getServingService, hasServingConfig } from "../../../model/release/hold.ts";
@@ -358,9 +357,7 @@ class GroupPlacer {
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
-    const isStoreOnlyImage = needsImageStore(this.#draft, task);
-    const first =
-      networkNeeds.length > 0 || isStoreOnlyImage ? { ...task, networkNeeds, needsImageStore: isStoreOnlyImage } : task;
+    const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
     if (!this.#cycle.clusterIndex.affinities.appliesTo(first)) return first;
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));

@@ -4,7 +4,6 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
-import { needsImageStore } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
@@ -225,7 +224,6 @@ export function buildGroup(
       view,
       withHttpRoutePorts(service.endpoint.ports, service),
     ),
-    needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   return neighbours === undefined ? group : { ...group, neighbours };

@@ -17,12 +17,6 @@ function createRun(cluster: Simulation, request = {}) {
   };
 }
 
-function makeOlder(cluster: Simulation, name: string): void {
-  const nodeId = asId<"node">(name);
-  const description = { ...cluster.state.node(nodeId).description, hasOneOffTasks: false };
-  cluster.leader.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
-}
-
 test("starts on the node with the data once the client has attached, even if the service is stopped", () => {
   const cluster = new Simulation().deploy();
   cluster.run({ kind: "stopService", id: cluster.service.id, stopped: true });
@@ -58,13 +52,4 @@ test("stops a task that has not started when a move begins", () => {
   cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("w2") });
   run.advance("start");
   expect(run.get()).toMatchObject({ neverStarted: true, status: { state: "shutdown" } });
-});
-
-test("runs on an older worker unless input is piped, and is rejected with an older manager", () => {
-  const cluster = new Simulation().deploy();
-  makeOlder(cluster, "w1");
-  expect(createRun(cluster, { OpenStdin: true }).get().status.error).toContain("piped input (-i without -t) needs");
-  expect(createRun(cluster, { OpenStdin: true, TTY: true }).get().status.state).toBe("ready");
-  makeOlder(cluster, "m1");
-  expect(() => createRun(cluster)).toThrow("does not support one-off tasks: upgrade it first");
 });

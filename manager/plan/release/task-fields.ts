@@ -17,8 +17,7 @@ export function getReleaseOrCanaryFields(
   return {
     release: { timeoutMs: release.timeoutMs },
     spec: buildReleaseTaskSpec(spec, release),
-    // Use a spec version that no service has, so that the scheduler does not group this task with the replicas. A
-    // leader that runs an older version then also cannot mistake this task for an updated replica.
+    // Use a spec version that no service has, so that the scheduler does not group this task with the replicas.
     specVersion: 0,
     ports: [],
   };

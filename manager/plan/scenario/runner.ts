@@ -339,7 +339,6 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   const { genericResources = [] } = before;
   const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
   if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
-  if (key === "older") return { ...before, holdsUpdates: false };
   if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
   if (key === "hang") return { ...before, runtimeHang: value };
   if (key === "mesh") return { ...before, meshReach: value === "none" ? "none" : "managers" };

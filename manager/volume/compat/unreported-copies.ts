@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1, in the kernel.
+
 import { legacyTable, planLegacyRoutingRemoval } from "../../compat/reply-path.ts";
 import { deleteTable } from "../../nft/builders.ts";
 import { joinScripts } from "../../nft/script.ts";

@@ -16,7 +16,7 @@ import { getTestEndpoint } from "./test-endpoint.ts";
  * ingress node.
  *
  * This node's test endpoint acts as the client, and uses the node's data path address as its source address. The probe
- * needs no setup on the peers, so it also works with peers that run an older version.
+ * needs no setup on the peers.
  */
 
 /** Returns the destination that is DNATed to the peer's test endpoint. */

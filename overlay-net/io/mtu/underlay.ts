@@ -52,7 +52,7 @@ export class Underlay {
 
   /** Returns the maximum size of this node's tunnel packets. */
   getTunnelMtu(address: string): number {
-    return getClusterMtu(this.ownMtu(address), this.#peers) ?? this.link.getMtu(address);
+    return getClusterMtu(this.ownMtu(address), this.#peers);
   }
 
   /** Records the path MTUs that other nodes reported, and returns the resulting MTU for this node. */
@@ -96,7 +96,7 @@ export class Underlay {
   async #measure({ self, peers: all }: DesiredDataPlane): Promise<void> {
     const { log, signal, tunnel, onChange } = this.#options;
     const interfaceMtu = Math.min(this.link.getMtu(self.dataPathAddress), maxPathMtu);
-    const peers = getClusterMtu(interfaceMtu, all) === undefined ? [] : selectProbePeers(self.slice, all);
+    const peers = selectProbePeers(self.slice, all);
     const before = this.#lowMtuPaths;
     const found = await this.#probe({ self, peers, interfaceMtu, before, tunnel });
     if (signal.aborted) return;

@@ -1,9 +1,8 @@
 import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm, trustRoot } from "../harness/rotation.ts";
 import { serveOverTcp } from "../harness/serve-over-tcp.ts";
@@ -101,22 +100,6 @@ test("names a one-off task when its stack stops and in its saved log, and report
     stdout: expect.stringMatching(/^tool_box\.run\./),
     stderr: expect.stringContaining("only the end of the log of tool_box.run"),
   });
-});
-
-test("names an older node whose archives or log cannot be read, and still searches its logs", async () => {
-  const { supports } = NodeQueryClient.prototype;
-  const spy = vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (
-    this: NodeQueryClient,
-    topic,
-  ) {
-    return !["log-archive", "daemon-log"].includes(topic) && supports.call(this, topic);
-  });
-  onTestFinished(() => spy.mockRestore());
-  const { stdout, stderr } = await run("service logs --raw --all --grep rror --tail 1 shop_web");
-  expect(stdout).toBe("Error: one\nerror: two\n");
-  expect(stderr).toMatch(/logs of removed tasks on node \S+ are missing: the node runs an older version/);
-  expect(stderr).toContain("all of its matching lines are shown");
-  expect((await run("node logs self")).stderr).toContain('older version of Skein: run "journalctl -u skeind"');
 });
 
 test("`stack logs --follow` includes a service that is added later", async () => {

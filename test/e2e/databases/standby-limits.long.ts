@@ -10,7 +10,7 @@ import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer } from "./postgres-client.ts";
 import { VolumeDisk } from "./volume-disk.ts";
 
-/* Runs a service with a standby copy on older nodes and on full disks. Each test continues the previous one. */
+/* Runs a service with a standby copy on downgraded nodes and on full disks. Each test continues the previous one. */
 
 const script = `[ -e /data/blob ] || head -c 40000000 /dev/urandom >/data/blob; trap exit TERM
 while date >/data/new && mv /data/new /data/clock; do sleep 0.2; done`;
@@ -44,7 +44,7 @@ async function expectUnharmed(): Promise<void> {
 }
 
 async function restart(host: string, version: "older" | "current"): Promise<void> {
-  if (version === "older") process.env["SKEIN_LAB_SKEIND"] = await previousSkeind("0495d65");
+  if (version === "older") process.env["SKEIN_LAB_SKEIND"] = await previousSkeind();
   await lab.stopAgent(host);
   await lab.start(host).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
 }
@@ -55,7 +55,7 @@ async function fill(host: string, freeBytes: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  await previousSkeind("0495d65");
+  await previousSkeind();
   await lab.down();
   await lab.up({ managers: 1, workers: 2, agents: true, images: [await buildDatabaseImage()] });
   disks = ["w1", "w2"].map((host) => new VolumeDisk(host, "ext4"));
@@ -72,6 +72,7 @@ beforeAll(async () => {
   );
   await docker("m1", "service", "update", "-q", "--constraint-rm", "node.hostname==w1", "db");
   container = await findContainer("w1", "db");
+  await docker("m1", "service", "update", "-d", "--label-add", "skein.standby=10s", "db");
 });
 afterEach(async ({ task }) => {
   if (task.result?.state === "fail") console.log(JSON.stringify(await getStatuses()));
@@ -81,23 +82,10 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("names the node that must be upgraded when the only other node is older", async () => {
-  await restart("w2", "older");
-  await docker("m1", "service", "update", "-d", "--label-add", "skein.standby=10s", "db");
-  await untilError(/w2: this version of Skein does not support standby copies: upgrade the node/);
-  expect((await skeinTry("m1", "service", "failover", "db")).stderr).toContain("upgrade the node");
-});
-
-test("names the source when it is older, and makes the copy once it is upgraded", async () => {
-  await restart("w1", "older");
-  await untilError(/w1: this version of Skein does not support standby copies/);
-  for (const host of ["w2", "w1"]) await restart(host, "current");
-  await untilStandby(({ Copy, Error: error }) => Copy !== undefined && error === undefined);
-});
-
-test.each(["w1", "w2"])("keeps the copy while %s is downgraded", async (host) => {
+test.each(["w1", "w2"])("refreshes the copy while %s is downgraded", async (host) => {
   await restart(host, "older");
-  expect((await untilError(new RegExp(`${host}: this version of Skein does not support`))).Copy).toBeDefined();
+  const since = Date.now();
+  await untilStandby(({ Copy }) => Date.parse(Copy?.CapturedAt ?? "") > since);
   await restart(host, "current");
   await untilStandby(({ Error: error }) => error === undefined);
 });

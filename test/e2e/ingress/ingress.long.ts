@@ -1,8 +1,7 @@
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses, sendSignal } from "../../../deploy/lab/processes.ts";
-import { run } from "../../../deploy/tools/command.ts";
 import {
   docker,
   engine,
@@ -16,7 +15,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 import { capturePackets } from "../harness/packet-capture.ts";
-import { previousSkeind } from "../upgrade/previous-version.ts";
+import { previousCommit, previousSkeind } from "../upgrade/previous-version.ts";
 import {
   createSite,
   expectNoFailedRequest,
@@ -183,22 +182,16 @@ test("freezing a host also freezes its proxy", async () => {
   await waitUntilRestored();
 });
 
-test("keeps serving routes on the other nodes while one node is downgraded to 6b3cf54, and on all nodes after that node is upgraded again", async () => {
-  const previous = await previousSkeind("6b3cf54");
+test("keeps serving routes while one node is downgraded, and after that node is upgraded again", async () => {
+  const previous = await previousSkeind();
   const containers = await runningContainers("shop");
-  await expectNoFailedRequest({ ...shop, nodes: except("m3") }, async () => {
+  await expectNoFailedRequest(shop, async () => {
     await restartWith("m3", previous);
-    expect(findHostProcesses(readProcesses(), lab.host("m3")).agent?.argv.join()).toContain("skein-6b3cf54");
-    // Stop the proxy, as the package's scripts do after a downgrade.
-    const pid = readFileSync(`${lab.host("m3").runDirectory}/ingress/run/haproxy.pid`, "utf8").trim();
-    await run(lab.wrapCommand("m3", ["sh", "-c", `kill ${pid}`]));
-    await waitForNoProxy(["m3"]);
+    expect(findHostProcesses(readProcesses(), lab.host("m3")).agent?.argv.join()).toContain(`skein-${previousCommit}`);
     expect(await runningContainers("shop")).toEqual(containers);
+    await updateSite("shop", 3);
+    await restartWith("m3");
   });
-  // Run this update without load, because build 6b3cf54 stops a task without waiting for its open requests.
-  await updateSite("shop", 3);
-  await waitForSite(shop.host, shop.ca, except("m3"));
-  await expectNoFailedRequest({ ...shop, nodes: except("m3") }, () => restartWith("m3"));
   await waitUntilRestored();
 });
 

@@ -1,15 +1,17 @@
 import { relative } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { version } from "../../../base/version.ts";
 import { readPackage } from "../../../cli/machine/package.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { labName, root } from "../harness/cluster.ts";
 import { debianPackage } from "../harness/debian-package.ts";
+import { previousCommit } from "../upgrade/previous-version.ts";
 import { BackgroundCommand, counterStack, waitForInstallation } from "./helpers.ts";
 import { buildOlderPackage } from "./packages.ts";
 import { SshLab, sudoPassword } from "./ssh-lab.ts";
 
 /*
- * Upgrades a cluster that was installed manually with build 6b3cf54, while a client sends requests to every node. Each
+ * Upgrades a cluster that was installed manually with the previous release, while a client sends requests to every node. Each
  * test continues from the previous test's state.
  */
 
@@ -21,7 +23,7 @@ let containers: readonly string[];
 
 beforeAll(async () => {
   current = await debianPackage();
-  const older = relative(root, await buildOlderPackage("6b3cf54"));
+  const older = relative(root, await buildOlderPackage(previousCommit));
   await lab.start(() => `rm -rf /var/lib/apt/lists/*; dpkg --install /mnt/${older}`);
   await lab.loadImages();
   await lab.sh("m1", "skein swarm init --advertise-addr 10.99.0.11");
@@ -60,23 +62,22 @@ async function upgrade(options: string): Promise<{ readonly code: number; readon
   return { code, output };
 }
 
-/** Returns the hosts that have been upgraded. A host is upgraded if its CLI has a command that build 6b3cf54 lacks. */
+/** Returns the hosts that have been upgraded. */
 async function listUpgradedHosts(): Promise<readonly string[]> {
-  const helps = await Promise.all(lab.hosts.map((host) => lab.sh(host, "skein swarm --help")));
-  return lab.hosts.filter((_, index) => helps[index]?.includes("backup"));
+  const versions = await Promise.all(lab.hosts.map((host) => lab.sh(host, "skeind --version")));
+  return lab.hosts.filter((_, index) => versions[index]?.includes(version));
 }
 
 async function damageStoredPackage(host: string, build = readPackage(`${root}/${current}`).build): Promise<void> {
   await lab.sh(host, `printf XXXX | dd of=/var/lib/skein-machine/${build}.deb bs=1 seek=1000000 conv=notrunc,nocreat`);
 }
 
-test("upgrades from 6b3cf54 even when the SSH connection is cut and the command is killed", async () => {
+test("upgrades even when the SSH connection is cut and the command is killed", async () => {
   const first = new BackgroundCommand(lab, formatUpgrade(`--package ${root}/${current} ${addresses}`));
   await first.waitForOutput(/uploading/);
   const second = upgrade(`--package ${root}/${current} ${addresses}`);
 
-  const [, copy = "", copyHost = ""] = await first.waitForOutput(/Saved the cluster state to (\S+) on (\w+)/);
-  expect(await lab.sh(copyHost, `tar --list --file ${copy}`)).toMatch(/identity\.json/);
+  await first.waitForOutput(/Saved the cluster state to \S+\.age/);
   const [, cutHost = ""] = await first.waitForOutput(/(m\d): installing/);
   await waitForInstallation(lab, cutHost);
   const listener = "$(systemctl show --property MainPID --value ssh)";

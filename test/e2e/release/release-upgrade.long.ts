@@ -6,11 +6,12 @@ import { serverScript } from "../ingress/servers.ts";
 import { BackgroundCommand, counterStack } from "../machines/helpers.ts";
 import { buildOlderPackage } from "../machines/packages.ts";
 import { TestRelease } from "../machines/test-release.ts";
+import { previousCommit } from "../upgrade/previous-version.ts";
 import { ReleaseCluster, waitFor } from "./cluster.ts";
 
 /*
- * Installs a cluster from each earlier build, and upgrades it with the released CLI while a client sends requests to
- * every node. Within a build, each test continues from the previous test's state.
+ * Installs a cluster from the previous release, and upgrades it with the released CLI while a client sends requests to
+ * every node. Each test continues from the previous test's state.
  */
 
 const release = new TestRelease();
@@ -21,7 +22,6 @@ afterAll(() => release.remove());
 
 async function install(cluster: ReleaseCluster, commit: string): Promise<void> {
   const file = `/mnt/${relative(root, await buildOlderPackage(commit))}`;
-  // The package of 984c749 enables its units only while systemd is running.
   await cluster.boot(`dpkg --install ${file} && systemctl enable skeind.socket skeind.service`);
   await cluster.loadImages();
   await cluster.sh("m1", "skein swarm init --advertise-addr 10.99.0.11");
@@ -68,23 +68,8 @@ async function expectUpgradeUnderLoad(cluster: ReleaseCluster): Promise<void> {
   for (const host of cluster.hosts) expect(await cluster.sh(host, "skeind --version")).toContain(manifest.version);
 }
 
-describe.each(["984c749", "6b3cf54"])("a cluster from %s", (commit) => {
-  const cluster = new ReleaseCluster(`${labName.slice(0, 5)}u${commit[0]}`, release);
-  beforeAll(() => install(cluster, commit));
-  afterAll(() => cluster.stop());
-
-  test("upgrades without a restarted container or a failed request", () => expectUpgradeUnderLoad(cluster));
-
-  test("runs a rolling update afterwards", async () => {
-    await cluster.sh("m1", "skein service update --env-add VERSION=2 counter_web");
-    expect(await cluster.sh("m1", "skein service inspect --format '{{.UpdateStatus.State}}' counter_web")).toBe(
-      "completed",
-    );
-  });
-});
-
-describe.each(["0495d65", "133b950"])("a cluster from %s that uses the optional features", (commit) => {
-  const cluster = new ReleaseCluster(`${labName.slice(0, 5)}u${commit[0]}`, release);
+describe(`a cluster from ${previousCommit} that uses the optional features`, () => {
+  const cluster = new ReleaseCluster(`${labName.slice(0, 5)}u`, release);
   const skein = (line: string): Promise<string> => cluster.sh("m1", `skein ${line}`);
   let ca: string;
 
@@ -118,7 +103,7 @@ describe.each(["0495d65", "133b950"])("a cluster from %s that uses the optional 
   }
 
   beforeAll(async () => {
-    await install(cluster, commit);
+    await install(cluster, previousCommit);
     ca = await cluster.startAcme(86_400);
     await cluster.pushImage("app:1", "pushed");
     await skein(`backup target add share ${cluster.share}/backups`);

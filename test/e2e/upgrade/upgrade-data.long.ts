@@ -9,7 +9,7 @@ import { previousSkeind } from "./previous-version.ts";
 
 /*
  * Upgrades a cluster with volumes, backups and a password-protected route from build 0495d65, which does not look for
- * data outside the named volumes. Each test continues from the previous test's state.
+ * data outside the named volumes, through 0.3. Each test continues from the previous test's state.
  */
 
 const lab = new Lab(`${labName.slice(0, 6)}ud`);
@@ -74,12 +74,13 @@ async function fetchStatuses(): Promise<string> {
   return statuses.join(" ");
 }
 
-async function upgrade(host: string): Promise<void> {
+async function upgrade(host: string, skeind = `${root}/bin/skeind`): Promise<void> {
   // A backup in `stop` mode can be complete before its task has started again.
   await forEachStack((stack) => exec(stack, "true"));
   const before = await listContainers();
   await lab.stopAgent(host);
-  await lab.start(host);
+  process.env["SKEIN_LAB_SKEIND"] = skeind;
+  await lab.start(host).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
   await eventually("two ready nodes", async () => {
     const env = environment(lab.host("m1").skeinSocket);
     return (await attempt(["docker", "node", "ls", "--format", "{{.Status}}"], { env })).stdout === "Ready\nReady\n";
@@ -107,6 +108,9 @@ beforeAll(async () => {
     await skein(`backup run ${stack}_db`);
   });
   await eventually("the route", async () => (await fetchStatuses()) === "200 401 200 401");
+  const intermediate = await previousSkeind();
+  cli = intermediate.replace(/skeind$/, "skein");
+  for (const host of ["m1", "w1"]) await upgrade(host, intermediate);
   cli = `${root}/bin/skein`;
 });
 
@@ -117,9 +121,10 @@ afterAll(async () => {
 
 test("restarts no task when the manager is upgraded and the stacks are deployed again", () => upgrade("m1"));
 
-test("restores and backs up on a worker that runs the older build", async () => {
+test("restores and backs up on a worker that runs the previous version", async () => {
   await forEachStack(async (stack) => {
     await exec(stack, "echo mistake >/data/value");
+    if (stack === "path") await exec(stack, "rm /outside/file");
     await skein(`backup restore ${stack}_db`);
     expect(await exec(stack, "cat /data/value")).toBe("before");
     await exec(stack, "echo mixed >/data/value; mkdir -p /outside; echo skipped >/outside/file");

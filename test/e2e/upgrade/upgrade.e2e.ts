@@ -11,6 +11,7 @@ import {
   nodeNames,
   root,
   runningContainers,
+  skein,
   skeinTry,
   splitLines,
   startLoad,
@@ -67,17 +68,23 @@ async function addresses(): Promise<string[]> {
   ];
 }
 
-/** Restarts the nodes one at a time with the given `skeind`, while a client sends requests to all nodes. */
+/** Restarts each manager and then the workers with the given `skeind`, while a client sends requests to all nodes. */
 async function restartNodesWith(skeind: string): Promise<void> {
   const before = await addresses();
   const load = startLoad(pages().map((url) => `${url}healthz`));
   process.env["SKEIN_LAB_SKEIND"] = skeind;
-  for (const host of nodeNames) {
+  const restart = async (host: string): Promise<void> => {
     await lab.stopAgent(host);
     await lab.start(host);
     const { agent } = findHostProcesses(readProcesses(), lab.host(host));
     expect(agent?.argv).toContain(skeind.replace("bin/skeind", "daemon/main.ts"));
+  };
+  for (const hosts of [["m1"], ["m2"], ["m3"], ["w1", "w2"]]) {
+    await Promise.all(hosts.map(restart));
     await waitUntilHealthy();
+    // The managers now run both versions. The previous version accepts a revision only if all managers report support.
+    if (hosts.includes("m1"))
+      await skein("m1", "stack", "deploy", "--dry-run", "--resolve-image=never", "-c", composeFile, "counter");
     await load.waitForResponses(25);
   }
   expect((await load.stop()).failures).toEqual([]);
@@ -100,7 +107,7 @@ test("runs new tasks alongside tasks that the older version started, and passes 
   expect(await skeinTry("m1", "doctor")).toMatchObject({ code: 0 });
 });
 
-test("keeps serving while nodes are downgraded one at a time", async () => {
+test("keeps serving while nodes are downgraded", async () => {
   await allowSlowRestarts();
   await restartNodesWith(previous);
   await waitUntilServing(5);

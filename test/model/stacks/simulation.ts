@@ -1,10 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import {
-  deployer,
-  enableStackRevisions,
-  StackClient,
-  type StackFile,
-} from "../../../manager/features/stacks/test/client.ts";
+import { deployer, StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
@@ -52,7 +47,6 @@ class StackSimulation {
       hasStorage: true,
       compare: (changes) => this.#checkEntry(changes),
     });
-    enableStackRevisions(this.cluster.world);
   }
 
   get #state(): State {

@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1, in the Docker Engine.
+
 import { isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import type { NetworkResponse } from "../docker/responses.ts";

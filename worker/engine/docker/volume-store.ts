@@ -164,7 +164,7 @@ const reportedContent = {
   empty: "empty",
   // A blank disk attracts a first task, but does not take the place of lost data.
   "blank disk": "mounted",
-  // An older leader ignores `isUnmounted`, and then keeps the task on this node because of the content.
+  
   unmounted: "data",
 } as const;
 

@@ -80,8 +80,7 @@ export class LeaderStream {
   readonly #relay: string;
   readonly #fragmentReceiver = new FragmentReceiver(limits.grpcMessageBytesMax);
   /**
-   * Sends large messages in fragments. This field is set when the welcome message arrives. It stays undefined if the
-   * leader runs an older version that does not support fragments.
+   * Sends large messages in fragments. This field is set when the welcome message arrives.
    */
   #sender: FragmentSender | undefined;
   /** The bucket digests that did not fit into the hello message. They are sent after the welcome message. */

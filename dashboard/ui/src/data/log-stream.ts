@@ -1,8 +1,7 @@
 import { concatBytes } from "../../../../base/bytes.ts";
 import { LogFrameDecoder } from "../../../../base/docker/log-frames.ts";
-import { dropLinesAfter } from "../../../../client/compat/responses.ts";
 import { toResponseError } from "./api.ts";
-import { requestLogs } from "./compat/log-request.ts";
+import { getAuthHeaders } from "./session.ts";
 
 export interface LogLine {
   readonly key: number;
@@ -31,7 +30,7 @@ export interface LogQuery {
   readonly path: string;
   /** For a stack, the name of the only service to include. */
   readonly service?: string;
-  /** The nodes send only the lines that contain this text. An older manager sends all lines. */
+  /** The nodes send only the lines that contain this text. */
   readonly search?: string;
   readonly includesRemoved?: boolean;
   /** In milliseconds since the epoch. */
@@ -63,10 +62,7 @@ export async function* readLogs(query: LogQuery, signal: AbortSignal): AsyncGene
   const reader = response.body.getReader();
   const decode = hasFrames ? createFrameReader() : createLineReader();
   const toLines = (frames: readonly Frame[]): readonly LogLine[] =>
-    dropLinesAfter(
-      frames.map((frame) => ({ ...parseLine(frame), key: linesRead++ })),
-      until,
-    );
+    frames.map((frame) => ({ ...parseLine(frame), key: linesRead++ }));
   for (let part = await reader.read(); !part.done; part = await reader.read()) yield toLines(decode(part.value));
   // The last line of a terminal's output may have no line break.
   if (!hasFrames) yield toLines(decode(Uint8Array.of(10)).filter(({ text }) => text !== ""));
@@ -152,4 +148,18 @@ function parseLine({ stream, text }: Frame): Omit<LogLine, "key"> {
     isResumed: details.includes("skein.resumed=true"),
     text: message.replace(controlSequences, "").trimEnd(),
   };
+}
+
+/** Docker's route has no search, stack logs or logs of removed tasks. */
+function requestLogs(query: LogQuery, params: URLSearchParams, signal: AbortSignal): Promise<Response> {
+  const { path, service = "", search = "", includesRemoved = false } = query;
+  const more = new URLSearchParams({
+    services: service,
+    grep: search,
+    "ignore-case": "1",
+    all: String(includesRemoved),
+  });
+  const needsSkeinRoute = includesRemoved || path.startsWith("/stacks/") || search !== "";
+  const url = needsSkeinRoute ? `/skein/v1${path}/logs?${params}&${more}` : `${path}/logs?${params}`;
+  return fetch(`/api${url}`, { signal, headers: getAuthHeaders() });
 }

@@ -69,7 +69,7 @@ test("configures a container's network in the same way as a task's network", asy
   expect(endpoint.node.attached).toEqual([
     {
       Networks: [{ Target: "shop", Aliases: ["box", "db"], DriverOpts: { "skein.request": '{"Aliases":["db"]}' } }],
-      Ports: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
+      Ports: [],
       Bindings: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
       Phase: "stopped",
     },
@@ -133,7 +133,7 @@ test("releases the network attachment when the container cannot be created", asy
 
 const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
 
-test("omits a port from the legacy Ports field when the port has a HostIp", async () => {
+test("passes the port range and the HostIp of a binding", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
     { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },

@@ -2,7 +2,6 @@ import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
-import { toOldPortFormat } from "../../../../model/compat/standalone.ts";
 import { attachmentLabel, managedLabel } from "../../../../model/labels/attachment.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
@@ -140,7 +139,7 @@ async function attachToSwarm(
       const Target = targets.get(connection.network);
       return Target === undefined ? [] : [{ Target, ...toAttachmentRequest(connection, call.query.get("name")) }];
     }),
-    Ports: toOldPortFormat(Bindings),
+    Ports: [],
     Bindings,
     Phase: "stopped",
   };

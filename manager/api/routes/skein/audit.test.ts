@@ -77,7 +77,7 @@ test("denies an unauthorized change and records it in the audit log", async () =
   expect([...leader.state.secrets()]).toEqual([]);
 });
 
-test("attributes a change to root when an older manager forwards it", async () => {
+test("attributes a change to root when a manager sends it without a caller", async () => {
   const body = Buffer.from(JSON.stringify({ Name: "key", Data: "eA==" }));
   const headers = { "content-type": "application/json" };
   const response = await endpoint.api.handle({ method: "POST", path: "/secrets/create", headers, body });

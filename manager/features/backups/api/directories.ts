@@ -10,7 +10,7 @@ import type { NodeQuery } from "../../../../model/node/query.ts";
 import { backupDirectoryQuery, backupFilesQuery } from "../../../../model/parse/node-queries.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { getStorageByNode, maxRecordedNodes } from "../known-repositories.ts";
-import { findManagerNode, supportsBackups } from "./repositories.ts";
+import { findManagerNode } from "./repositories.ts";
 
 /* Reads a directory target on several nodes, because each node may have its own directory at that path. */
 
@@ -106,12 +106,6 @@ export async function readDirectories(manager: ManagerBackend, read: DirectoryRe
   if (!replies.has(managerId)) await add([], list(managerId));
   const hasLastBackup = (nodeId: NodeId): boolean =>
     [...snapshots.values()].some(({ tags }) => tags.includes(`backup=${lastRunIds.get(nodeId)}`));
-  for (const nodeId of lastRunIds.keys()) {
-    // A node that is not upgraded yet cannot send the files. That node has already received this password for a backup.
-    const isOutdated =
-      supportsBackups(manager, nodeId) && !backupFilesQuery.isSupportedBy(manager.queryClientOf(nodeId));
-    if (isOutdated && !hasLastBackup(nodeId)) await add([], list(nodeId));
-  }
   if (snapshots.size === 0 && errors.length > 0) throw errors[0];
   const unreadNodeIds = listUnreadNodes(manager.view(), read, idsByNode).filter((id) => !hasLastBackup(id));
   return { snapshots: [...snapshots.values()], idsByNode, unreadNodeIds };

@@ -8,10 +8,6 @@ const timeoutMs = 15_000;
 /** Checks that the node can run restic, if the cluster has a backup target. */
 export async function checkRestic(node: Node, { manager, report, request }: DoctorPort): Promise<void> {
   if ([...manager.view().backupTargets()].length === 0) return;
-  if (resticCheckQuery.isUnsupportedBy(manager.queryClientOf(node.id))) {
-    const cause = "runs an older version of Skein, so restic was not tested";
-    return report.add("restic", [node], { cause, fix: "upgrade the node", isWarning: true });
-  }
   const problem = await request(node, resticCheckQuery, null, timeoutMs).then(
     () => undefined,
     (error: unknown) => ({ cause: "cannot run backups or restores", fix: getErrorMessage(error) }),

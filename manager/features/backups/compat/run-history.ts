@@ -1,3 +1,5 @@
+// Compatibility: stored data up to 0.1.
+
 import type { StorageByNode } from "../../../../model/backup/directory.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { listGoodRuns } from "../control/runs.ts";

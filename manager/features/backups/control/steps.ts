@@ -217,7 +217,7 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
       `nothing was changed, because an update has removed volume ${removed.name} from the service: request the ${run.kind === "recover" ? "recovery" : "restore"} again, or roll back the update first`,
     );
   const kind = run.kind === "recover" ? "recover" : "restore";
-  // A leader that runs an older version may have started another operation since the run was admitted.
+  // Another operation may have started since the run was admitted.
   const obstacle = findOperationObstacle(draft, replica, run);
   if (obstacle !== undefined) throw precondition(obstacle.obstacle);
   const copies = checkDestination(draft, { ...replica, kind, nodeId: run.nodeId }, job);

@@ -3,7 +3,7 @@ import { asId } from "../../../../base/id.ts";
 import { ImageScenario } from "../test/image-scenario.ts";
 import { listPushWarnings } from "./push.ts";
 
-test("warns when only one node has the image or a manager is outdated, but not when a worker is outdated", () => {
+test("warns when only one node has the image", () => {
   const scenario = new ImageScenario();
   const warn = (...holders: readonly string[]) =>
     listPushWarnings(
@@ -11,9 +11,6 @@ test("warns when only one node has the image or a manager is outdated, but not w
       "app:1",
       holders.map((id) => asId(id)),
     );
-  scenario.describe("w4", { hasImageStore: false });
   expect(warn("w1", "w2")).toEqual([]);
   expect(warn("w1")).toEqual([expect.stringMatching(/^only node w1 has image app:1/)]);
-  scenario.describe("m1", { hasImageStore: false });
-  expect(warn("w1", "w2")).toEqual([expect.stringMatching(/^manager m1 runs an older version/)]);
 });

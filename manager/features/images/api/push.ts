@@ -3,7 +3,6 @@ import type { NodeId } from "../../../../base/id.ts";
 import { getContentDigest } from "../../../../base/io/digest.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import type { PushImageResponse } from "../../../../model/image/api.ts";
 import {
   getRequiredImageCopyCount,
@@ -15,7 +14,6 @@ import { getImageOwner } from "../../../../model/image/lookup.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
-import { listOlderManagerWarnings } from "../compat/warnings.ts";
 import { convertPlatform } from "./convert.ts";
 import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage } from "./manifest.ts";
@@ -46,9 +44,7 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
     await manager.submit(discard, signal);
     throw new SkeinError("UNKNOWN", { reason: `failed to push image ${name}: ${failure}` });
   }
-  // Only a stack revision can set the tag later.
-  const isTagDeferred =
-    call.query.get("deferTag") === "true" && listManagersWithout(manager.view().nodes(), "stackRevisions").length === 0;
+  const isTagDeferred = call.query.get("deferTag") === "true";
   await manager.submit(isTagDeferred ? discard : { kind: "tagImage", stack, digest, name }, signal);
   const view = manager.view();
   const response: PushImageResponse = {
@@ -66,12 +62,12 @@ export function listPushWarnings(view: View, name: string, [first, ...others]: r
   const nodes = [...view.nodes()];
   const warnings: string[] = [];
   if (first !== undefined && others.length === 0 && nodes.length > 1) {
-    const cause = "the other nodes are down or run an older version of Skein";
+    const cause = "the other nodes are down";
     warnings.push(
       `only node ${getNodeName(view, first)} has image ${name}, because ${cause}; a second copy is made when a node becomes available`,
     );
   }
-  return [...warnings, ...listOlderManagerWarnings(view)];
+  return warnings;
 }
 
 function getPrivilegeFields({ role, privileged }: Caller): { readonly isUnprivileged?: true } {

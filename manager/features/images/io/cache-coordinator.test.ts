@@ -65,8 +65,9 @@ async function download(node: string, manifests: readonly string[]): Promise<Cac
   return await send(node, { step: "finish", manifests, downloaded });
 }
 
-test("lets Docker Engine pull the image when only one node has an image store", async () => {
-  expect(await claim("w1")).toBe("useEngine");
+test("lets Docker Engine pull the image when the cluster has only one node", async () => {
+  leader.mustRun({ kind: "removeNode", id: asId("w1"), force: true });
+  expect(await claim("m1")).toBe("useEngine");
 });
 
 test("ignores a request for another node's task", async () => {

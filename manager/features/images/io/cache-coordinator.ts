@@ -7,7 +7,6 @@ import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asArray, asObject, asString } from "../../../../base/json.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { hasCapability } from "../../../../model/compat/capabilities.ts";
 import { targetImageCopyCount } from "../../../../model/image/copies.ts";
 import { type ImageContent, isDigest } from "../../../../model/image/image.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
@@ -190,7 +189,7 @@ export class ImageCacheCoordinator {
  * image twice.
  */
 function hasSeveralNodes(view: View): boolean {
-  return [...view.nodes()].filter((node) => hasCapability(node, "imageStore")).length >= targetImageCopyCount;
+  return [...view.nodes()].length >= targetImageCopyCount;
 }
 
 function getLeaseKey({ source, digest }: RequiredImage): string {

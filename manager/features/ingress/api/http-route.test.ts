@@ -224,7 +224,8 @@ describe("proxy problems", () => {
   });
 
   test("reports that there are no ingress nodes only if at least one route exists", () => {
-    for (const id of ["n1", "n2"]) endpoint.manager.put("node", sample.node(id, id));
+    for (const node of [...endpoint.manager.view().nodes()])
+      endpoint.manager.put("node", { ...node, spec: { ...node.spec, Labels: { "skein.ingress": "false" } } });
     expect(listProblems()).toMatchObject([{ id: "ingress-nodes" }]);
     endpoint.manager.tables.service.clear();
     expect(listProblems()).toEqual([]);

@@ -3,7 +3,6 @@ import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import type { Rejection } from "../../../../model/http/node-status.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
-import { listOlderNodeRejections } from "../compat/older-nodes.ts";
 
 export interface NodeRejection extends Rejection {
   readonly node: Node;
@@ -44,13 +43,10 @@ export class ProxyReports {
 
   /** Returns the errors from nodes whose proxy rejected this route or a certificate for one of its hosts. */
   listRejections(serviceId: string, route: HttpRoute): readonly NodeRejection[] {
-    if (this.#rejections.size === 0 && route.options === undefined) return [];
+    if (this.#rejections.size === 0) return [];
     const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);
     const id = getRouteId(serviceId, route);
     const keys = [`route/${id}`, `route/${id}/redirect`, ...hosts.map((host) => `certificate/${host}`)];
-    return [
-      ...keys.flatMap((key) => this.#rejections.get(key) ?? []),
-      ...listOlderNodeRejections(this.nodes, id, route),
-    ];
+    return keys.flatMap((key) => this.#rejections.get(key) ?? []);
   }
 }

@@ -65,15 +65,15 @@ test("creates no proxy assignments unless a route exists", () => {
   expect(assigner.getAssignments(asId("w1"))?.proxy).toBeUndefined();
 });
 
-test("selects ingress nodes by proxy support and label", () => {
+test("selects ingress nodes by their label", () => {
   scenario.runAll("nodes w3", `create web ${route("a.test")}`);
-  expect(listServingNodes()).toEqual(["m1", "w1", "w2"]);
+  expect(listServingNodes()).toEqual(["m1", "w1", "w2", "w3"]);
   scenario.run("label m1 skein.ingress=false");
-  expect(listServingNodes()).toEqual(["w1", "w2"]);
+  expect(listServingNodes()).toEqual(["w1", "w2", "w3"]);
   scenario.run("label w2 skein.ingress=true");
   expect([listServingNodes(), affected.affectsAll]).toEqual([["w2"], true]);
   scenario.run("label w2");
-  expect([listServingNodes(), affected.affectsAll]).toEqual([["w1", "w2"], true]);
+  expect([listServingNodes(), affected.affectsAll]).toEqual([["w1", "w2", "w3"], true]);
 });
 
 test("lists a down node in the proxy settings until it returns", () => {

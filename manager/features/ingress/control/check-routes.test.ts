@@ -163,8 +163,8 @@ describe("ports 80 and 443", () => {
   test("warns about nodes that cannot serve HTTP routes", () => {
     scenario.describe("w1", { listening: [443] });
     expect(create("a", route("a.test"))).toMatch(/^ok: a host process on w1 /);
-    scenario.runAll("nodes m2", "label m2 skein.ingress=true");
-    expect(create("b", route("b.test"))).toMatch(/^ok: .*upgrade m2: no node serves routes/);
+    scenario.runAll(...["m1", "w1", "w2"].map((node) => `label ${node} skein.ingress=false`));
+    expect(create("b", route("b.test"))).toMatch(/^ok: no node serves routes/);
   });
 });
 

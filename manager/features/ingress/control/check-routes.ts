@@ -12,7 +12,6 @@ import { formatHostnames, isListening } from "../../../../model/node/description
 import { isDownOrLocked } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import { requireRouteOptionSupport } from "../../../compat/requirements.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
 import {
@@ -24,7 +23,6 @@ import {
   listRouteConflicts,
 } from "../../../store/routes.ts";
 import type { ServiceCheck } from "../../feature.ts";
-import { listOlderManagerWarnings } from "../compat/older-nodes.ts";
 import { listOpenRouteWarnings } from "./open-routes.ts";
 
 /**
@@ -38,7 +36,6 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   const accessWarnings = service === undefined ? [] : listAccessWarnings(draft, service, spec, check);
   if (getServiceSettings(spec).routes.length === 0) return accessWarnings;
   rejectExclusiveNetwork(draft, spec);
-  requireRouteOptionSupport(draft, spec, check.service?.spec);
   requireMatchingCertificates(draft, spec, check);
   requireAuthRoutes(draft, spec, check);
   const blockingConflict = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
@@ -190,9 +187,8 @@ function listNodeWarnings(draft: Draft): readonly string[] {
   const nodesWithPortConflict = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));
-  const warnings = [...listOlderManagerWarnings(draft)];
-  if (nodes.length === 0)
-    warnings.push(`no node serves routes: upgrade the nodes, or check their ${ingressLabel} labels`);
+  const warnings: string[] = [];
+  if (nodes.length === 0) warnings.push(`no node serves routes: check the nodes' ${ingressLabel} labels`);
   if (nodesWithPortConflict.length > 0) {
     warnings.push(
       `a host process on ${formatHostnames(nodesWithPortConflict)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,

@@ -2,7 +2,6 @@ import { omit } from "../../../../base/collections.ts";
 import { invalid } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { listManagersWithout, requireCapability } from "../../../../model/compat/capabilities.ts";
 import type { Ingress, IngressUpdate } from "../../../../model/http/ingress.ts";
 import type { AddressStatus, ManagedName } from "../../../../model/http/public-dns.ts";
 import { done } from "../../../control/check.ts";
@@ -25,13 +24,12 @@ export function applyNameChanges(
   return names;
 }
 
-/** Throws if a manager cannot maintain an added name. Returns warnings. */
+/** Returns warnings. */
 export function checkNameChanges(view: View, { addedNames = [], removedNames = [] }: IngressUpdate): readonly string[] {
   const warnings = removedNames
     .filter((name) => !addedNames.includes(name))
     .map((name) => `${name} is no longer updated: any A and AAAA records remain at the DNS provider`);
   if (addedNames.length === 0) return warnings;
-  requireCapability(listManagersWithout(view.nodes(), "publicDns"), "publicDns");
   warnings.push('the records are updated in the background: run "skein ingress inspect" in a minute to check them');
   const missing = describeMissingAddresses(view);
   if (missing !== undefined) warnings.push(`${missing}: run "${labelCommand}"`);

@@ -1,6 +1,5 @@
 import type { Problem } from "../../../../model/api/live.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import { publicAddressLabel } from "../../../../model/http/public-address.ts";
 import type { DnsRecordSummary } from "../../../../model/http/public-dns.ts";
 import { formatHostnames } from "../../../../model/node/description.ts";
@@ -57,12 +56,4 @@ function* checkNodes(view: View): Generator<Finding> {
   const missing = describeMissingAddresses(view);
   if (missing !== undefined)
     yield { id: "dns-addresses", title: "Some ingress nodes get no DNS record", cause: missing, command: labelCommand };
-  const older = listManagersWithout(view.nodes(), "publicDns");
-  if (older.length > 0)
-    yield {
-      id: "dns-version",
-      title: "DNS records are not updated while the leader runs an older version",
-      cause: `upgrade ${formatHostnames(older)}`,
-      command: "skein node ls",
-    };
 }

@@ -28,7 +28,6 @@ export async function listArchives(manager: ManagerBackend, call: Call, filter: 
         warnings: [`the logs of removed tasks on node ${getNodeName(view, nodeId)} are missing: ${cause}`],
       });
       const client = manager.queryClientOf(nodeId);
-      if (logArchiveQuery.isUnsupportedBy(client)) return fail("the node runs an older version of Skein");
       const signal = AbortSignal.any([call.signal, AbortSignal.timeout(replyTimeoutMs)]);
       try {
         const logs = await logArchiveQuery.send(client, filter, signal);

@@ -25,8 +25,9 @@ async function getNodeLog(manager: ManagerBackend, { params, query, signal }: Ca
   const { id } = findNode(manager.view(), params["id"] ?? "");
   const client = manager.queryClientOf(id);
   if (!daemonLogQuery.isSupportedBy(client)) {
-    const cause = client === undefined ? "is not connected to the leader" : "runs an older version of Skein";
-    throw precondition(`node ${getNodeName(manager.view(), id)} ${cause}: run "journalctl -u skeind" on that node`);
+    throw precondition(
+      `node ${getNodeName(manager.view(), id)} is not connected to the leader: run "journalctl -u skeind" on that node`,
+    );
   }
   const { lines, cursor } = await daemonLogQuery.send(client, request, signal);
   return json(200, { Lines: lines, Cursor: String(cursor) } satisfies NodeLogResponse);
@@ -39,8 +40,7 @@ async function getHealthOutput(manager: ManagerBackend, { params, signal }: Call
     return json(200, { Output: "" } satisfies HealthOutputResponse);
   const client = manager.queryClientOf(nodeId);
   if (!healthOutputQuery.isSupportedBy(client)) {
-    const cause = client === undefined ? "is not connected to the leader" : "runs an older version of Skein";
-    throw precondition(`node ${getNodeName(manager.view(), nodeId)} ${cause}`);
+    throw precondition(`node ${getNodeName(manager.view(), nodeId)} is not connected to the leader`);
   }
   return json(200, { Output: await healthOutputQuery.send(client, id, signal) } satisfies HealthOutputResponse);
 }

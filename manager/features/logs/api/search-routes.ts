@@ -15,8 +15,7 @@ import { type Archives, listArchives } from "./archives.ts";
 import { parseSearch } from "./query.ts";
 
 /*
- * These routes extend Docker's log routes. They have their own paths, because an older manager would ignore new
- * parameters and return the wrong lines.
+ * These routes extend Docker's log routes.
  */
 
 type Kind = ArchiveFilter["kind"];

@@ -1,5 +1,4 @@
 import { expect, test, vi } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { restoreOnNewManager } from "../../../control/test/restore.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { joinCommand, TestLeader } from "../../../plan/scenario/leader.ts";
@@ -12,8 +11,6 @@ const alert = { url: "http://127.0.0.1/ping", format: "heartbeat" } as const;
 function setUp() {
   const runner = new ScenarioRunner();
   const { world } = runner;
-  const description = { ...joinCommand("m1", "manager").description, hasPublicDns: true };
-  world.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "", description });
   world.mustRun({ kind: "addAlert", alert });
   const post = vi.fn(async () => undefined);
   const elect = (): VirtualLeader =>
@@ -82,8 +79,7 @@ test.each([
   expect(post).toHaveBeenCalledOnce();
 });
 
-test("rejects a heartbeat URL while a manager runs an older version, and a URL with both purposes", () => {
-  expect(() => new TestLeader().mustRun({ kind: "addAlert", alert })).toThrow("m1 runs an older version");
+test("rejects a URL with both purposes", () => {
   expect(() => setUp().world.mustRun({ kind: "addAlert", alert: { ...alert, format: "json" } })).toThrow(
     "already receives heartbeats",
   );

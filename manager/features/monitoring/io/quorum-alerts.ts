@@ -39,7 +39,7 @@ const retryDelays = { first: 10_000, max: 300_000 } as const;
  *
  * The managers that can reach each other try to send the alert one after another, in the order of their Raft IDs. Each
  * manager skips the webhooks that another manager has already notified. No manager depends on another, so the alert is
- * sent even if the first manager runs an older version or cannot reach the webhook.
+ * sent even if the first manager cannot reach the webhook.
  */
 export class QuorumAlerts implements ManagerMonitor {
   readonly #port: QuorumAlertsPort;

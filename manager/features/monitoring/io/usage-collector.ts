@@ -14,7 +14,7 @@ import type { Controller, ControllerClock, Job } from "../../../io/controller/co
 export type UsageSubject = { readonly service: ServiceId } | { readonly node: NodeId; readonly task?: TaskId };
 
 /**
- * Provides the resource usage of nodes and tasks. Nodes that do not respond or run an older version are omitted. There
+ * Provides the resource usage of nodes and tasks. Nodes that do not respond are omitted. There
  * is no access control here, so routes must request only objects that the caller may see.
  */
 interface UsageBackend {

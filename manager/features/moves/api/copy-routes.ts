@@ -85,8 +85,6 @@ async function sendRemoval(
 ): Promise<void> {
   const copy = requireRemovableCopy(manager.view(), command);
   const client = manager.queryClientOf(copy.nodeId);
-  if (volumeRemovalQuery.isUnsupportedBy(client))
-    throw createRemovalError(copy, 'the node runs an older version: run "skein machine upgrade"');
   const { name, directoryId, decidedAt = 0, mark } = copy;
   const request = {
     name,
@@ -115,8 +113,6 @@ async function sendRevert(
   const all = getClusterView(manager);
   const swaps = await withRedactedErrors(caller, all, async () => planRevert(all, command));
   const client = manager.queryClientOf(command.nodeId);
-  if (volumeRevertQuery.isUnsupportedBy(client))
-    throw createRevertError(command, "the node runs an older version: upgrade skeind there");
   const [obstacle] = await volumeRevertQuery
     .send(client, { swaps, isDryRun }, signal)
     .catch((error: unknown) => [`${getErrorMessage(error)}; repeat the command before you start the service`]);

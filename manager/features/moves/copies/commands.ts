@@ -75,8 +75,7 @@ export const copyCommands: CommandTable<CopyCommand> = {
     apply: noteRevertedVolume,
   },
   previewCopyChange: {
-    // A preview has its own path, because an older leader would ignore a parameter and make the change.
-    routes: [
+      routes: [
       {
         method: "POST",
         path: "/skein/v1/volumes/:id/preview",

@@ -126,7 +126,7 @@ class MovePlanner {
     if (this.#port.queryClientOf(drainedSlot.from) === undefined) return now + recheckMs;
     const target = acceptsMoves(this.#port, drainedSlot.from)
       ? chooseMoveTarget(view, service, { ...drainedSlot, attempt }, (node) => acceptsMoves(this.#port, node))
-      : { error: "the drained node runs an older version: upgrade skeind on that node" };
+      : { error: "the drained node cannot move volumes: unlock or upgrade that node" };
     if ("error" in target && target.error === service.move?.error) return now + blockedRecheckMs;
     const commandFields = { id: service.id, slot: drainedSlot.slot };
     const command =

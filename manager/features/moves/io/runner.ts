@@ -117,7 +117,7 @@ export class MoveRunner {
       acceptsMoves(this.#port, id) && this.#port.view().node(id)?.status.state === "ready";
     await this.#waitUntil(() => isReady(from) && isReady(to), {
       ms: connectTimeoutMs,
-      error: "the source or target node is not connected to the leader, or runs an older version",
+      error: "the source or target node is not connected to the leader",
     });
   }
 

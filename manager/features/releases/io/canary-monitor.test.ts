@@ -1,13 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
-import {
-  type AccessLogEntry,
-  type AccessLogRequest,
-  getEndTime,
-  type TaskTraffic,
-} from "../../../../model/http/node-status.ts";
-import { taskTrafficQuery } from "../../../../model/parse/node-queries.ts";
+import type { TaskTraffic } from "../../../../model/http/node-status.ts";
 import { isAvailable } from "../../../../model/task/task.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
@@ -21,13 +15,12 @@ const periodMs = 2_000;
 
 /**
  * A test fixture with a two-replica service whose update is waiting for promotion. The test writes the proxy's
- * counters, and the access log that is used instead on a node that runs an older version.
+ * counters.
  */
 class Fixture {
   readonly script = new ScenarioRunner();
   readonly world = this.script.world;
   isProxyDown = false;
-  isOlder = false;
   silentNode = "";
   counters: Omit<TaskTraffic, "address"> = {
     epoch: "1",
@@ -41,7 +34,7 @@ class Fixture {
     isUnreachable: false,
   };
   #leader = this.#elect();
-  readonly #log: AccessLogEntry[] = [];
+  #responses = 0;
 
   constructor(options: string) {
     const description = { ...assertPresent(this.world.state.node(asId("m1"))?.description, "m1"), proxy: {} };
@@ -60,13 +53,9 @@ class Fixture {
         ...port,
         queryClientOf: (node) => ({
           supports: () => true,
-          sendQuery: async (topic, request) => {
+          sendQuery: async () => {
             if (this.isProxyDown || node === this.silentNode) throw new Error("no reply");
-            if (topic === taskTrafficQuery.topic && this.isOlder) throw new Error("unknown topic");
-            if (topic === taskTrafficQuery.topic)
-              return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
-            const { endedAfter = 0, limit } = request as AccessLogRequest;
-            return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
+            return [{ ...this.counters, address: this.#getAddress("canary") }, this.#oldCounters];
           },
         }),
       }),
@@ -81,15 +70,10 @@ class Fixture {
     return assertPresent(this.world.state.serviceByName("web"), "web");
   }
 
-  /**
-   * Adds access log entries for requests served by a canary task or an old task. The proxy's clock differs from the
-   * leader's clock.
-   */
+  /** Counts requests that a canary task or an old task has served. */
   respond(by: "canary" | "old", status: number, count: number): void {
-    const taskAddress = this.#getAddress(by);
     if (by === "canary") this.count({ attempts: count, responses: count, responses5xx: status >= 500 ? count : 0 });
-    const common = { routeId: `${this.service.id}/`, client: "", bytes: 0, durationMs: 1, method: "GET", url: "/" };
-    for (let at = 0; at < count; at += 1) this.#log.push({ ...common, time: this.#log.length, status, taskAddress });
+    this.#responses += count;
   }
 
   count(
@@ -102,7 +86,7 @@ class Fixture {
   }
 
   get #oldCounters() {
-    const { length } = this.#log;
+    const length = this.#responses;
     return { address: this.#getAddress("old"), epoch: "1", attempts: length, responses: length, responses5xx: length };
   }
 
@@ -138,24 +122,20 @@ test("promotes a service without routes once its canary task has stayed up for t
   expect(fixture.audit).toEqual(["skein.canary: service promote web: healthy for 1m"]);
 });
 
-test.each([false, true])(
-  "counts each response of the canary task once, and ignores old tasks and earlier requests (older node: %s)",
-  async (isOlder) => {
-    const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
-    fixture.isOlder = isOlder;
-    fixture.respond("canary", 500, 30);
-    await fixture.checkAfter(0);
-    fixture.respond("old", 500, 30);
-    fixture.respond("canary", 502, 1);
-    fixture.respond("canary", 404, 9);
-    expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
-    fixture.respond("canary", 200, 10);
-    expect(await fixture.checkAfter(30_000)).toBe("updating");
-    expect(fixture.audit).toEqual([
-      "skein.canary: service promote web: healthy for 1m; 1 of 20 responses had a 5xx status",
-    ]);
-  },
-);
+test("counts each response of the canary task once, and ignores old tasks and earlier requests", async () => {
+  const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
+  fixture.respond("canary", 500, 30);
+  await fixture.checkAfter(0);
+  fixture.respond("old", 500, 30);
+  fixture.respond("canary", 502, 1);
+  fixture.respond("canary", 404, 9);
+  expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
+  fixture.respond("canary", 200, 10);
+  expect(await fixture.checkAfter(30_000)).toBe("updating");
+  expect(fixture.audit).toEqual([
+    "skein.canary: service promote web: healthy for 1m; 1 of 20 responses had a 5xx status",
+  ]);
+});
 
 test("rolls back before the period ends when many responses are errors", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=10m onfail=rollback`);

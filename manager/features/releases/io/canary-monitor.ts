@@ -18,7 +18,6 @@ import { isAvailable, isDesiredAlive, type Task } from "../../../../model/task/t
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { type CanaryTraffic, evaluateCanary } from "../canary-decision.ts";
 import { ProxyTally, sumCounts } from "../canary-tally.ts";
-import { readNewLogEntries } from "./compat/access-log.ts";
 
 type CanaryPort = Pick<LeaderPort, "view" | "clock" | "queryClientOf" | "submit">;
 
@@ -130,17 +129,9 @@ class CanaryMonitor implements Job {
   async #readProxy(node: NodeId, service: Service, { proxies }: Tally, signal: AbortSignal): Promise<ProxyTally> {
     const proxy = proxies.get(node) ?? new ProxyTally();
     proxies.set(node, proxy);
-    try {
-      const reply = await taskTrafficQuery.send(this.#port.queryClientOf(node), { serviceId: service.id }, signal);
-      const addresses = this.#listCanaryAddresses(service);
-      proxy.addCounters(reply.filter(({ address }) => addresses.has(address)));
-    } catch (error) {
-      if (proxy.hasCounters) throw error;
-      const entries = await readNewLogEntries(this.#port.queryClientOf(node), service.id, proxy, signal);
-      if (entries === undefined) return proxy;
-      const addresses = this.#listCanaryAddresses(service);
-      proxy.addLogEntries(entries.filter(({ taskAddress = "" }) => addresses.has(taskAddress)));
-    }
+    const reply = await taskTrafficQuery.send(this.#port.queryClientOf(node), { serviceId: service.id }, signal);
+    const addresses = this.#listCanaryAddresses(service);
+    proxy.addCounters(reply.filter(({ address }) => addresses.has(address)));
     return proxy;
   }
 

@@ -1,10 +1,7 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { notImplemented } from "../../../../base/error.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
-import { listManagersWithout } from "../../../../model/compat/capabilities.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
-import { getHostname } from "../../../../model/node/description.ts";
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -26,12 +23,6 @@ export function submitRevision(
   const { id, requestKey = "" } = command;
   const earlier = listDeploys(draft, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
   if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
-  // An older manager that becomes the leader would not continue the revision.
-  const [older] = listManagersWithout(draft.nodes(), "stackRevisions");
-  if (older !== undefined)
-    throw notImplemented(
-      `manager ${getHostname(older)} runs an older version of Skein that does not support stack revisions: upgrade it first`,
-    );
   const actor = toActor(command, context);
   const proposal =
     command.kind === "deployStack" ? proposeDeploy(draft, command) : proposeRollback(draft, command, actor);

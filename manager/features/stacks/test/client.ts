@@ -30,14 +30,6 @@ export const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] }
 
 const routes = [...listCommandRoutes(managerFeatures), ...(stacks.createRoutes?.() ?? [])];
 
-export function enableStackRevisions(world: TestLeader, hasStackRevisions = true): void {
-  for (const { id: nodeId, manager, description: before } of [...world.state.nodes()]) {
-    if (manager === undefined || before === undefined) continue;
-    const description = { ...before, hasStackRevisions, hasRouteOptions: true, hasImageStore: true };
-    world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
-  }
-}
-
 /** Calls the real routes of one stack as one user, on a `TestLeader`. */
 export class StackClient {
   headers: Readonly<Record<string, string>> = {};

@@ -15,7 +15,7 @@ import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createStackController } from "../io/stack-controller.ts";
-import { enableStackRevisions, StackClient, type StackFile } from "./client.ts";
+import { StackClient, type StackFile } from "./client.ts";
 
 /**
  * Runs the stack controller on one node in virtual time. An image's tag sets the behavior of its containers: `bad` exits,
@@ -29,9 +29,6 @@ export class StackCluster {
   readonly commands: string[] = [];
   #leader = this.#elect();
 
-  constructor() {
-    enableStackRevisions(this.world);
-  }
 
   get states(): readonly string[] {
     return (this.world.state.stack("shop")?.revisions ?? []).map(({ state }) => state);

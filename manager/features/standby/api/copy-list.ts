@@ -43,7 +43,7 @@ export async function handleCopyList(
       ...(hasSnapshot ? [describe("snapshot", from)] : []),
     ];
   });
-  // A node that does not respond or runs an older version has its copies listed without a size.
+  // A node that does not respond has its copies listed without a size.
   const measure = (copy: StandbyCopy) =>
     withTimeout(sizeTimeoutMs, signal, (within) => addSizes(manager, copy, within)).catch(() => copy);
   return json(200, includesSize ? await Promise.all(copies.map(measure)) : copies);

@@ -26,7 +26,7 @@ import { findSourceProblem } from "../../../volume/move-checks.ts";
 import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
-import { findVersionProblem, getNodeName } from "../replica.ts";
+import { getNodeName } from "../replica.ts";
 import { getPauseDebtMs } from "../status.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
@@ -218,9 +218,7 @@ export class Refresh {
 
   #requireSource(): void {
     const view = this.#port.view();
-    const problem =
-      findVersionProblem(view, this.#standby.from) ??
-      findSourceProblem(view, this.#service, this.#standby, (task, name) => isReader(view, task, name));
+    const problem = findSourceProblem(view, this.#service, this.#standby, (task, name) => isReader(view, task, name));
     if (problem !== undefined) throw new Error(problem);
   }
 

@@ -1,23 +1,12 @@
 import { expect } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { Simulation } from "../../backups/control/test/simulation.ts";
 import { listStandbyChanges } from "../placement.ts";
 
-/** The service db runs on w1. The nodes m1 and w2 can store its standby copy, unless they are listed as older. */
-export function createCluster(olderNodes: readonly string[] = []) {
+/** The service db runs on w1. The nodes m1 and w2 can store its standby copy. */
+export function createCluster() {
   const cluster = new Simulation();
-  const describeNode = (id: NodeId): void => {
-    const hasStandby = !olderNodes.includes(id);
-    const description = {
-      ...assertPresent(cluster.state.node(id)?.description, "the description"),
-      hasStandby,
-      hasStandbySelection: hasStandby,
-    };
-    cluster.leader.observe({ kind: "nodeStatus", nodeId: id, state: "ready", message: "", description });
-  };
-  for (const { id } of [...cluster.state.nodes()]) describeNode(id);
   const rows = () => [...cluster.state.standbys()];
   const plan = (): void => {
     cluster.settle();
@@ -43,5 +32,5 @@ export function createCluster(olderNodes: readonly string[] = []) {
   const end = (standbyId: string) => cluster.run({ kind: "endFailover", standbyId, outcome: { capturedAt: 1 } });
   cluster.deploy("skein.standby=1m");
   plan();
-  return Object.assign(cluster, { describeNode, plan, active, refresh, copies, problems, start, end });
+  return Object.assign(cluster, { plan, active, refresh, copies, problems, start, end });
 }

@@ -1,8 +1,7 @@
 import { type ReactNode, useState } from "react";
 import { getErrorMessage } from "../../../../../base/error.ts";
-import { type BackupListReply, toBackupList } from "../../../../../client/compat/responses.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import type { BackupSummary } from "../../../../../model/backup/api.ts";
+import type { BackupList, BackupSummary } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
 import { CommandLine } from "../common.tsx";
 import { Dialog } from "../ui/dialog.tsx";
@@ -31,8 +30,8 @@ export function RestoreFromDialog({ service, target, getKind, onClose }: Restore
     setResult({ isBusy: true });
     try {
       const query = new URLSearchParams({ service: name.trim(), target, warnings: "true" });
-      const reply = await callApi<BackupListReply>(`${backupsPath}/snapshots?${query.toString()}`);
-      const { Backups: backups, Warnings: warnings } = toBackupList(reply);
+      const reply = await callApi<BackupList>(`${backupsPath}/snapshots?${query.toString()}`);
+      const { Backups: backups, Warnings: warnings } = reply;
       const reason = warnings[0] ?? `Target ${target} has no backups of ${name}.`;
       setResult(backups.length > 0 ? { backups, warnings } : { error: reason });
     } catch (error) {

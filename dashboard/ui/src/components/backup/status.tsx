@@ -1,5 +1,4 @@
 import type { ReactNode } from "react";
-import { getBackupCondition } from "../../../../../client/compat/responses.ts";
 import type { BackupCondition, BackupStatus } from "../../../../../model/backup/api.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { Timestamp } from "../volume/shared.tsx";
@@ -19,8 +18,7 @@ const conditions: Readonly<Record<BackupCondition, readonly [Tone, string]>> = {
 };
 
 function getBackupState(status: BackupStatus): readonly [Tone, string] {
-  const { Suspended, LastGoodAt } = status;
-  const condition = getBackupCondition(status);
+  const { Condition: condition, Suspended, LastGoodAt } = status;
   if (condition !== undefined) return conditions[condition];
   if (Suspended) return ["busy", "suspended"];
   return LastGoodAt === undefined ? ["busy", "no backup yet"] : ["good", "backed up"];

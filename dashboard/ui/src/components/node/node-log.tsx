@@ -1,5 +1,4 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { isUnknownRouteMessage } from "../../../../../client/compat/routes.ts";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { NodeLogResponse } from "../../../../../model/api/log-responses.ts";
 import { usePermission } from "../../data/permission.ts";
@@ -37,9 +36,7 @@ function NodeLogLines({ node, version }: { readonly node: LiveNode; readonly ver
     <div className="log-tail node-log">
       {error !== "" && (
         <p className="error" role="alert">
-          {isUnknownRouteMessage(error)
-            ? "A manager runs an older version of Skein, which cannot read this log."
-            : error}
+          {error}
         </p>
       )}
       {data !== undefined && (

@@ -1,6 +1,5 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { hasTaskAttribution } from "../../../../../client/compat/responses.ts";
 import { formatDuration } from "../../../../../client/text/duration.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Revision, Service, Task } from "../../../../../model/api/responses.ts";
@@ -102,7 +101,7 @@ function RoutedComparison(props: ComparisonProps): ReactNode {
     pollIntervalMs,
   );
   const warning = [error, ...(data?.Warnings ?? [])].filter(Boolean).join(". ");
-  const requests = data !== undefined && hasTaskAttribution(data.Entries) ? data.Entries : undefined;
+  const requests = data?.Entries;
   return (
     <>
       <Versions {...props} requests={requests} />

@@ -1,7 +1,6 @@
 import { Ban, Check } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
 import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { sendChange } from "../../data/refresh.ts";
@@ -77,7 +76,7 @@ function CopyActions({
   readonly others: readonly VolumeCopy[];
 }): ReactNode {
   const { Name, NodeID, Hostname, Availability, Content } = copy;
-  if (getCopyKind(copy) === "reserved" || Content === "remote") return undefined;
+  if (copy.State === "reserved" || Content === "remote") return undefined;
   const path = `${volumesPath}/${encodeURIComponent(Name)}`;
   // Use the ID for an unavailable node, because its hostname may now belong to another node.
   const node = Availability === "available" ? Hostname : NodeID;

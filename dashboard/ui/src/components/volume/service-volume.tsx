@@ -1,8 +1,7 @@
 import { LifeBuoy, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { type BackupListReply, toBackupList } from "../../../../../client/compat/responses.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import type { BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
+import type { BackupList, BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
 import { useCluster } from "../../data/live.ts";
 import { getVolumePath } from "../../data/navigation.ts";
 import { useRefreshingFetch } from "../../data/refresh.ts";
@@ -114,8 +113,8 @@ function SummaryWithBackups({ copies, service, status, runs, hasStandby }: Summa
   const version = getRunsVersion(runs);
   // Listing the backups starts restic on a node, so the list is fetched again only when a run has ended.
   const query = new URLSearchParams({ service: service.id, target: status.Target, warnings: "true" });
-  const reply = useFetch<BackupListReply>(`${backupsPath}/snapshots?${query.toString()}`, version);
-  const list = reply.data && toBackupList(reply.data);
+  const reply = useFetch<BackupList>(`${backupsPath}/snapshots?${query.toString()}`, version);
+  const list = reply.data;
   const backups = { ...reply, data: list?.Backups };
   const getKind = ({ Slot }: BackupSummary): RestoreKind => {
     if (!copies.some(isUnavailableCopy)) return "restore";

@@ -1,7 +1,6 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
 import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../../model/api/volume-responses.ts";
 import { getVolumePath } from "../../data/navigation.ts";
@@ -43,7 +42,7 @@ interface VolumeSummaryProps {
 
 export function VolumeSummary({ copies: listed, version = "", lastBackup, children }: VolumeSummaryProps): ReactNode {
   const [{ Name, Stack = "", Hostname }] = listed;
-  const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${getCopyKind(copy)}`).join()}`;
+  const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.State}`).join()}`;
   const { data, error } = usePolling<VolumeDetails>(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
   const isMeasuring = data === undefined && error === "";
   const copies = listed.map((copy): VolumeCopy => {
@@ -121,7 +120,7 @@ export function UnavailableBanner({
     );
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
-  const isDeleted = getCopyKind(copy) === "deleted";
+  const isDeleted = copy.State === "deleted";
   const [cause, fix] = unavailabilityMessages[isDeleted ? "deleted" : copy.Availability];
   const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
   const options = [

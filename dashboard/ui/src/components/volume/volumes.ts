@@ -1,4 +1,3 @@
-import { getCopyKind } from "../../../../../client/compat/copy-state.ts";
 import { formatCopyStatus, isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
@@ -13,12 +12,12 @@ export function isUnavailableCopy(copy: VolumeCopy): boolean {
 
 /** Whether tasks wait for a user's choice, because a recovered cluster state lacks the copy's replacement. */
 export function isOutdatedCopy(copy: VolumeCopy): boolean {
-  return getCopyKind(copy) === "outdated";
+  return copy.State === "outdated";
 }
 
 /** Whether tasks wait until a user selects this copy or another copy. */
 export function needsChoice(copy: VolumeCopy): boolean {
-  return isOutdatedCopy(copy) || getCopyKind(copy) === "unconfirmed";
+  return isOutdatedCopy(copy) || copy.State === "unconfirmed";
 }
 
 export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad" | "off", string] {

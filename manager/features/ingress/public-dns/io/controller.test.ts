@@ -290,12 +290,6 @@ test("names a node without a public address, and defaults to a public advertised
   expect([inspect("203.0.113.2")?.State, listProblems()]).toEqual(["pending", []]);
 });
 
-test("rejects a new name, and warns about existing names, while a manager runs an older version", () => {
-  site.report("m1", "ready", { hasPublicDns: false });
-  expect(() => site.configure({ DnsNamesAdd: ["corp.test"] })).toThrow("m1 runs an older version");
-  expect(listProblems()).toEqual(["dns-version"]);
-});
-
 test("hides the names and addresses from roles other than admin", () => {
   const row = site.world.state.ingress();
   expect(JSON.stringify(row && toPublicIngress(row))).not.toMatch(/edge|127/);
