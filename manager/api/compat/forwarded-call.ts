@@ -1,3 +1,5 @@
+// Compatibility: live nodes up to 0.3, which forward requests in this format.
+
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { ForwardedRequest } from "../backend.ts";
 import type { Call } from "../call.ts";
