@@ -3,10 +3,10 @@ import { getErrorMessage } from "../../base/error.ts";
 import { runSuites } from "../e2e/suites.ts";
 import { formatPart, readDurations, referenceDurations, saveDurations } from "./list.ts";
 import { findUnmetNeeds, listNeeds } from "./needs.ts";
-import { catalog, selfContainedParts } from "./parts.ts";
+import { catalog } from "./parts.ts";
 import { parseShare, selectShare, shareCount } from "./rotation.ts";
-import { fitToHost, listAllParts, type Part, type Scope, selectParts } from "./select.ts";
-import { type Outcome, runSteps } from "./step.ts";
+import { fitToHost, isSelfContained, listAllParts, type Part, type Scope, selectParts } from "./select.ts";
+import { type Outcome, runSteps, type Step } from "./step.ts";
 import { exitWithSummary } from "./summary.ts";
 
 const usage = `npm test -- quick               runs the type checker, the linter and the fast unit tests
@@ -71,7 +71,7 @@ function contains(parts: readonly Part[], part: Part): boolean {
 
 /** Installs only the packages of the selected loops. The group `setup` installs those of all standard parts. */
 async function setUpHost(parts: readonly Part[], isRequested: boolean): Promise<readonly Outcome[]> {
-  if (!isRequested && parts.every((part) => contains(selfContainedParts, part))) return [];
+  if (!isRequested && parts.every(isSelfContained)) return [];
   const command = ["node", "test/setup.ts", ...new Set(parts.map(getLoop)), ...(isRequested ? ["extended"] : [])];
   return await runSteps([{ name: "setup", what: "required packages", command }]);
 }
@@ -80,16 +80,19 @@ async function runParts(selected: readonly Part[], setup: readonly Outcome[]): P
   const unmet = await findUnmetNeeds(selected.flatMap(({ needs, files }) => [...needs, ...files.flatMap(listNeeds)]));
   const parts = selected.map((part) => fitToHost(part, unmet));
   const getStage = (name: Part["stage"]): readonly Part[] => parts.filter(({ stage }) => stage === name);
-  const outcomes = [
-    ...setup,
-    ...(await runSteps(getStage("static"), 2)),
-    ...(await runSteps(getStage("serial"))),
-    ...(await runSuites(getStage("labs"))),
-    ...(await runSuites(getStage("newest labs"))),
-  ];
+  const runChecks = async (isBackground: boolean): Promise<readonly Outcome[]> => {
+    const prepare = (stage: Part["stage"]): readonly Step[] =>
+      getStage(stage).map((part) => ({ ...part, isBackground }));
+    return [...(await runSteps(prepare("static"), 2)), ...(await runSteps(prepare("unit")))];
+  };
+  const hasLabs = getStage("labs").some(({ files }) => files.length > 0);
+  const first = [...(hasLabs ? [] : await runChecks(false)), ...(await runSteps(getStage("serial")))];
+  const [checks, labs] = await Promise.all([hasLabs ? runChecks(true) : [], runSuites(getStage("labs"))]);
+  const outcomes = [...setup, ...checks, ...first, ...labs, ...(await runSuites(getStage("newest labs")))];
   const complete = outcomes.filter(
     ({ kind, step }) =>
       kind === "passed" &&
+      step.isBackground !== true &&
       allParts.some(({ name, files }) => name === step.name && files.length === step.files?.length),
   );
   saveDurations(Object.fromEntries(complete.map(({ step, seconds }) => [step.name, Math.ceil(seconds)])));

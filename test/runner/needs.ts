@@ -33,6 +33,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "deploy/examples/monitoring/test/prometheus.ts": ["prometheus", "socat"],
   "deploy/release/install-script.test.ts": ["curl"],
   "deploy/setup/debian-haproxy.ts": ["Debian mirror"],
+  "deploy/try/test/image.ts": ["mmdebstrap", "Debian mirror", "curl"],
   "deploy/vm/kernel.ts": ["root", "qemu", "Debian mirror"],
   "ingress/io/failure-matrix.test.ts": kernelNeeds, // Destroying a connection needs CAP_NET_ADMIN.
   "ingress/io/haproxy-updates.test.ts": ["all capabilities if root"],

@@ -26,16 +26,20 @@ const unitWorkflows = defineUnit("unit:workflows", "the CLI, the worker's featur
 const unitSimulation = defineUnit("unit:simulation", "random histories of Raft and the planner, scenario variants", [
   "simulation",
 ]);
-const unitIntegration = defineUnit(
-  "unit:integration",
-  "clusters in one process, Raft over loopback, the kernel, a browser",
-  ["integration", "isolated-integration", "mocked"],
-);
-const unitSlow = defineUnit("unit:slow", "the manual's examples, malformed input, slow links, host variants", ["slow"]);
+const unitIntegration: Part = {
+  ...defineUnit("unit:integration", "clusters in one process, Raft over loopback, the kernel, a browser", [
+    "integration",
+    "isolated-integration",
+    "mocked",
+  ]),
+  stage: "serial",
+};
+const unitSlow: Part = {
+  ...defineUnit("unit:slow", "the manual's examples, malformed input, slow links, host variants", ["slow"]),
+  stage: "serial",
+};
 
-/** These parts need no packages, so they never change the host. */
-export const selfContainedParts: readonly Part[] = [...staticChecks, unitQuick, unitWorkflows, unitSimulation];
-const main = [...selfContainedParts, mainSuite];
+const main = [...staticChecks, unitQuick, unitWorkflows, unitSimulation, mainSuite];
 const extended = [unitIntegration, ...extendedSuites];
 const suites = [mainSuite, ...extendedSuites];
 
@@ -102,7 +106,7 @@ function defineUnit(name: string, what: string, projects: readonly Project[]): P
   return {
     name,
     what,
-    stage: "serial",
+    stage: "unit",
     command,
     files: projects.flatMap((project) => filesByProject[project]),
     needs: [],

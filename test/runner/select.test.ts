@@ -2,8 +2,8 @@ import { existsSync, globSync } from "node:fs";
 import { expect, test } from "vitest";
 import { formatPart } from "./list.ts";
 import { listNeeds, needsByFile } from "./needs.ts";
-import { catalog, selfContainedParts } from "./parts.ts";
-import { fitToHost, selectParts } from "./select.ts";
+import { catalog } from "./parts.ts";
+import { fitToHost, isSelfContained, selectParts } from "./select.ts";
 import { root } from "./step.ts";
 
 const select = (...args) => selectParts(catalog, "standard", args);
@@ -48,6 +48,7 @@ test("leaves out only the files and parts whose needs are unmet", () => {
 });
 
 test("the self-contained parts need nothing from the host, and no standard part needs a Debian mirror", () => {
+  const selfContainedParts = select().filter(isSelfContained);
   expect(selfContainedParts).toEqual(expect.arrayContaining(select("quick")));
   expect(selfContainedParts.flatMap(({ files }) => files).filter((file) => listNeeds(file).length > 0)).toEqual([]);
   const standard = [...select(), ...select("extended")];

@@ -4,8 +4,11 @@ import { root, type Step } from "./step.ts";
 
 /** A step that can be selected by name. Its files are appended to its command. */
 export interface Part extends Step {
-  /** The stages run one after another. Only the parts of the `serial` stage never run in parallel. */
-  readonly stage: "static" | "serial" | "labs" | "newest labs";
+  /**
+   * Parts of the `serial` stage run alone. `static` and `unit` parts need nothing from the host and tolerate a busy
+   * CPU, so they run while the labs wait for their timeouts.
+   */
+  readonly stage: "static" | "unit" | "serial" | "labs" | "newest labs";
   readonly files: readonly string[];
   /** The needs of the whole part. Single files can have more. */
   readonly needs: readonly Need[];
@@ -22,6 +25,10 @@ export interface Catalog {
 
 /** The parts that a command prefers: `standard` for `npm test`, and `long` for `npm run test:long`. */
 export type Scope = "standard" | "long";
+
+export function isSelfContained({ stage }: Part): boolean {
+  return stage === "static" || stage === "unit";
+}
 
 export function listAllParts({ main, extended, long }: Catalog): readonly Part[] {
   return [...main, ...extended, ...long];

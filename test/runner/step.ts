@@ -14,6 +14,8 @@ export interface Step {
   /** Test files that cannot run on this host. */
   readonly omittedFiles?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** The step runs alongside other steps, with a lower CPU priority. */
+  readonly isBackground?: boolean;
   /** Returns the reason why the step cannot run on this host, or undefined if it can. */
   readonly skipReason?: () => string | undefined | Promise<string | undefined>;
 }
@@ -42,7 +44,7 @@ export async function runSteps(steps: readonly Step[], lanes = 1): Promise<reado
   const queue = steps.entries();
   const isShared = lanes > 1 && steps.length > 1;
   const runLane = async (): Promise<void> => {
-    for (const [index, step] of queue) outcomes[index] = await runStep(step, isShared);
+    for (const [index, step] of queue) outcomes[index] = await runStep(step, isShared || step.isBackground === true);
   };
   await Promise.all(Array.from({ length: lanes }, runLane));
   return outcomes;
@@ -60,7 +62,8 @@ async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
 
 /** Resolves to the reason why the command failed, or to undefined if it succeeded. */
 function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean): Promise<string | undefined> {
-  const [program = "", ...args] = [...step.command, ...(step.files ?? [])];
+  const priority = step.isBackground === true ? ["nice", "-n", "5"] : [];
+  const [program = "", ...args] = [...priority, ...step.command, ...(step.files ?? [])];
   const child = spawn(program, args, {
     cwd: root,
     env: { NODE_COMPILE_CACHE: compileCache, ...env, PATH: `${dockerCliDirectory}:${env["PATH"]}`, ...step.env },
