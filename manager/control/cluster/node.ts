@@ -3,6 +3,7 @@ import { precondition } from "../../../base/error.ts";
 import { getFamily } from "../../../base/ip/address.ts";
 import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
 import { limits } from "../../../base/limit.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
@@ -79,7 +80,7 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
   orphanTasks(draft, node, context.now);
   const cluster = getCluster(draft);
   const until = getLatestCertificateExpiry(cluster, context.now) + blocklistGraceMs;
-  const current = cluster.removedNodes.filter((removed) => removed.until > context.now);
+  const current = cluster.removedNodes.filter((removed) => getDeletionTime(cluster, removed.until) > context.now);
   draft.put("cluster", { ...cluster, removedNodes: [...current, { id: node.id, until }] });
   draft.drop("node", node.id);
   return done;

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { jumpClock } from "../../io/leader/test/jump-clock.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 const hourMs = 3_600_000;
@@ -29,4 +30,14 @@ test("blocks a removed node until its certificate expires", () => {
   const { CAConfig } = harness.state.cluster()?.spec ?? defaultSwarmSpec;
   expect(CAConfig.NodeCertExpiry).toBe(hourMs * 1e6);
   expect(removed("w3")).toBeLessThan(30 * dayMs);
+});
+
+test("keeps blocking a removed node after another removal while the clock was ahead", () => {
+  const harness = new TestLeader();
+  for (const id of ["w1", "w2"]) harness.mustRun(joinCommand(id, "worker"));
+  harness.mustRun({ kind: "removeNode", id: asId("w1"), force: true });
+  jumpClock(harness, 1_000 * dayMs);
+  harness.mustRun({ kind: "removeNode", id: asId("w2"), force: true });
+  jumpClock(harness, -1_000 * dayMs);
+  expect(harness.state.cluster()?.removedNodes.map(({ id }) => id)).toEqual(["w1", "w2"]);
 });

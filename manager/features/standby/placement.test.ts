@@ -5,6 +5,7 @@ import { describeFailover } from "../../../client/standby.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
 import { findProblems, findServiceProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
+import { jumpClock } from "../../io/leader/test/jump-clock.ts";
 import { chooseMoveTarget, getNextAttempt } from "../../plan/drain-moves.ts";
 import { describeSupersededCopy } from "../../plan/place/superseded-copies.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -113,6 +114,10 @@ test.each(["m1", "w2"])("keeps the copy for seven days when an older backup is r
   expect(describeStandbys(cluster.state, cluster.service, cluster.leader.now)).toMatchObject([
     { KeptCopies: [{ Hostname: "m1", Volume: `skein-standby-${id}` }] },
   ]);
+  jumpClock(cluster.leader, 1_000 * dayMs);
+  cluster.plan();
+  expect(cluster.state.standby(id)?.capturedAt).toBeDefined();
+  jumpClock(cluster.leader, -1_000 * dayMs);
   cluster.leader.now += 7 * dayMs;
   cluster.plan();
   expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();

@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
@@ -149,7 +150,7 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
     listSlots(view, service).includes(standby.slot);
   if (retiredAt === undefined)
     return isWanted && !isSourceForgotten(view, service, standby) ? [] : [{ kind: "retire", standby }];
-  const isExpired = now - retiredAt >= lastCopyRetentionMs;
+  const isExpired = now >= getDeletionTime(view.cluster(), retiredAt + lastCopyRetentionMs, retiredAt);
   const isOnRemovedNode = to !== undefined && view.node(to) === undefined;
   // A copy of unknown origin never expires, because no other copy is known to have its data. Its node reports it again.
   if (from === unknownOrigin.from && isComplete(standby))

@@ -316,3 +316,12 @@ test.each([
   expect(plan(rows, { required: [] })).toMatchObject({ jobs: [], removed: [], wakeAt: until });
   expect(plan(rows, { required: [], now: until }).removed).toEqual(["acme/shop.com"]);
 });
+
+test("keeps an unused certificate that has expired only because of an unconfirmed clock jump", () => {
+  const at = now + 1_000 * dayMs;
+  const input = { required: [], now: at, clockJumps: [{ at, byMs: at - now }] };
+  expect(plan([createRow("shop.com", { issued: createIssued(now) })], input)).toMatchObject({
+    removed: [],
+    wakeAt: at + dayMs,
+  });
+});
