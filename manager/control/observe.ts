@@ -75,7 +75,9 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
 function observeInterruption(draft: Draft, task: Task, report: TaskReport, now: Instant): void {
   if (isTerminal(task)) return;
   const current = isForwardTransition(task, report) ? buildStatus(task, report, now) : task.status;
-  const status = withReportedDetails({ ...current, isInterrupted: true }, report);
+  // The node repeats this report after the boot, so the time for which it was off does not count as a slow start.
+  const timestamp = report.isStarted === true ? current.timestamp : now;
+  const status = withReportedDetails({ ...current, timestamp, isInterrupted: true }, report);
   const next = { ...(report.isStarted === true ? omit(task, ["away"]) : task), status };
   if (!isSame(next, task)) draft.put("task", next);
 }

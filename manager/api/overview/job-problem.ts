@@ -23,7 +23,10 @@ export function findJobProblems(
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
   // For a scheduled job, failures are reported from its run history rather than from its tasks.
-  const failedTask = runs === undefined ? unfinishedTasks.findLast(hasFailed) : undefined;
+  const failedTask =
+    runs === undefined
+      ? unfinishedTasks.findLast((task) => hasFailed(task) && task.status.isInterrupted !== true)
+      : undefined;
   const problemTask = waitingTask ?? failedTask;
   if (problemTask === undefined) return [];
   const name = spec.Name;

@@ -160,6 +160,12 @@ function findCause(
   const slowTask = waitingTasks.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
   if (slowTask !== undefined)
     return { task: slowTask, cause: `a task has been ${slowTask.status.state} for more than a minute` };
+  const interrupted = onLiveNodes.find(
+    ({ status }) =>
+      status.isInterrupted === true && status.state === "running" && now - status.timestamp > startTimeoutMs,
+  );
+  if (interrupted !== undefined)
+    return { task: interrupted, cause: "a task is not ready a minute after a reboot or a restart of Docker Engine" };
   const [exhausted] = findExhaustedTasks(view, service, tasks);
   if (exhausted !== undefined) {
     const { Name } = service.spec;

@@ -120,6 +120,18 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.list(ownerLabel)).toEqual([]);
     });
 
+    test("runs a health check on request, within one run of the engine", async () => {
+      const { engine } = fixture;
+      const run = await engine.identifyRun();
+      const containerPlan = plan({ ...fixture.sleeper, Healthcheck: fixture.healthcheck });
+      const id = await createAndStart(containerPlan);
+      const check = () => engine.passesHealthCheck(id, new AbortController().signal);
+      expect(await check()).toBe(false);
+      await fixture.becomeHealthy(containerPlan.name);
+      await expect.poll(check, { timeout: deadlineMs }).toBe(true);
+      expect(await engine.identifyRun()).toBe(run);
+    });
+
     test("does not change or remove a volume that is in use", async () => {
       const { engine } = fixture;
       const withVolume = (o: string): Partial<ContainerSpec> => {

@@ -146,8 +146,9 @@ export class MemoryEngine implements Engine {
 
   async passesHealthCheck(containerId: string): Promise<boolean> {
     this.#checkAvailable();
-    this.calls.push(`check ${this.#require(containerId).status.name}`);
-    return this.isHealthCheckPassing;
+    const { name, health } = this.#require(containerId).status;
+    this.calls.push(`check ${name}`);
+    return this.isHealthCheckPassing || health === "healthy";
   }
 
   /** Makes the container's process exit on its own. */

@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { isBackend } from "../../model/task/backends.ts";
+import { isAwaitingPorts } from "../../model/task/dns-names.ts";
+import { findProblems } from "../api/overview/problem.ts";
+import { ScenarioRunner } from "./scenario/runner.ts";
+
+function start(options: string) {
+  const runner = new ScenarioRunner({ fullReconcileMaxTasks: 0 });
+  const { world } = runner;
+  runner.run(`create web ${options}`);
+  const getTask = () => assertPresent([...world.state.tasks()].at(-1), "the newest task");
+  const report = (fields: Pick<TaskReport, "state"> & Partial<TaskReport>): void => {
+    const reports = [{ taskId: getTask().id, timestamp: 0, message: "", ...fields }];
+    world.observe({ kind: "reports", nodeId: asId("m1"), reports });
+  };
+  const listCauses = () =>
+    findProblems(world.state, world.now).flatMap(({ about, cause }) => (about.kind === "service" ? [cause] : []));
+  report({ state: "running" });
+  return { runner, getTask, report, listCauses };
+}
+
+test("sends no traffic to an interrupted task until it is ready, but publishes its names once it has started", () => {
+  const { getTask, report } = start("port=80:80");
+  const { id } = getTask();
+  const getRoles = () => [isBackend(getTask()), isAwaitingPorts(getTask())];
+  report({ state: "starting", isInterrupted: true });
+  expect(getRoles()).toEqual([false, false]);
+  report({ state: "starting", isInterrupted: true, isStarted: true });
+  expect(getRoles()).toEqual([false, true]);
+  report({ state: "running", pid: 7 });
+  expect(getRoles()).toEqual([true, false]);
+  expect(getTask()).toMatchObject({ id, status: { pid: 7 } });
+});
+
+test("reports an interrupted task only if it is not ready a minute after the boot", () => {
+  const { runner, report, listCauses } = start("replicas=1");
+  report({ state: "starting", isInterrupted: true });
+  runner.run("wait 600000");
+  report({ state: "starting", isInterrupted: true });
+  expect(listCauses()).toEqual([]);
+  runner.run("wait 61000");
+  expect(listCauses()).toEqual([expect.stringContaining("not ready a minute after a reboot")]);
+});
+
+test.each(["replicas=1", "job=1:1", "global"])(
+  "replaces an interrupted task of %s without a delay or an attempt",
+  (mode) => {
+    const { getTask, report, listCauses } = start(`${mode} restart=on-failure:5000:1`);
+    for (let count = 0; count < 4; count += 1) {
+      const { id } = getTask();
+      report({ state: "failed", isInterrupted: true });
+      expect(getTask().id).not.toBe(id);
+      expect(getTask().desiredState).not.toBe("ready");
+      report({ state: "running" });
+      expect(listCauses()).toEqual([]);
+    }
+    const { id } = getTask();
+    report({ state: "failed" });
+    expect(getTask().id).not.toBe(id);
+  },
+);
