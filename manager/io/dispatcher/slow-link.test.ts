@@ -2,11 +2,11 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
 import { Tunnel } from "../../../base/io/tunnel.ts";
+import { describeNode } from "../../../daemon/start-worker.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 import { SlowLink } from "../../../raft/test/slow-link.ts";
-import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { buildInventory } from "../../../worker/io/session/bucket-digests.ts";
 import { Session, type SessionOptions } from "../../../worker/io/session/session.ts";
@@ -32,7 +32,7 @@ async function connect(more: Partial<SessionOptions>) {
     log: (level, text, details) => level === "warn" && warnings.push(`${text}: ${details?.["reason"]}`),
     signal: stop.signal,
     credentials: () => trust.channel(),
-    describe: async () => toNodeDescription(await new MemoryEngine().info(), "w1"),
+    describe: () => describeNode(new MemoryEngine()),
     assignments: () => assignments,
     bucketDigests: buildInventory,
     currentReports: () => [],

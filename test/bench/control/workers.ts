@@ -1,6 +1,6 @@
 import { setPriority } from "node:os";
+import { describeNode } from "../../../daemon/start-worker.ts";
 import { readSetup, serve } from "../../../raft/bench/ipc.ts";
-import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { joinFullWorker } from "./full-worker.ts";
 import { LightWorker } from "./light-worker.ts";
@@ -76,6 +76,6 @@ async function joinOne(number: number, at: { readonly remote: string; readonly t
   const request = { ...at, availability: "active", dataPathAddress } as const;
   const name = `w${number}`;
   if (setup.kind === "full") return await joinFullWorker(setup.directory, name, request);
-  const description = toNodeDescription(await new MemoryEngine().info(), name);
+  const description = { ...(await describeNode(new MemoryEngine())), hostname: name };
   return await new LightWorker(shared).join(request, description);
 }
