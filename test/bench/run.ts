@@ -8,11 +8,13 @@ import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { delivery } from "./delivery.ts";
-import { type FailureRun, failureRequirements, runFailures, selectFailureRuns } from "./failures/main.ts";
+import { failureRequirements, runFailures, selectFailureRuns } from "./failures/main.ts";
 import { idleCost } from "./idle.ts";
 import { manyRoutes } from "./ingress/many-routes.ts";
 import { requestsPerCpuSecond } from "./ingress/requests.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
+import { selectCases } from "./one-server/cases.ts";
+import { oneServerRequirements, runOneServer } from "./one-server/main.ts";
 import { compareApi } from "./overhead/api.ts";
 import { compareCli } from "./overhead/cli.ts";
 import { compareCpuWithTasks, compareNewLeaders, measureMemoryWithFeatures } from "./overhead/resources.ts";
@@ -30,6 +32,7 @@ import { volumeMoves } from "./volumes.ts";
  * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
  * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
  * `-- failures [SCENARIO…] [only=skein|swarm]` runs the failure scenarios instead, which create their own labs.
+ * `-- one-server [CASE…]` compares a single server with plain containers.
  */
 
 export interface Row {
@@ -44,8 +47,9 @@ export type Benchmarks = readonly (readonly [string, Benchmark])[];
 
 const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
-const failureRuns = words.includes("failures") ? parseFailureArguments() : undefined;
-const selected = failureRuns === undefined ? words.filter((arg) => !arg.includes("=")) : [];
+const failureRuns = parseSuite("failures", selectFailureRuns);
+const oneServerCases = parseSuite("one-server", selectCases);
+const selected = (failureRuns ?? oneServerCases) === undefined ? words.filter((arg) => !arg.includes("=")) : [];
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
 const commits = words.filter((arg) => arg.startsWith("commit=")).map((arg) => arg.slice("commit=".length));
 const skeinBenchmarks: Benchmarks = [
@@ -78,15 +82,9 @@ if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a pos
 for (const arg of selected) {
   const names = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
-    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures`);
+    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures; one-server`);
 }
-await setUp(steps, [
-  requirements.wg,
-  requirements.wireguard,
-  ...(failureRuns === undefined
-    ? [requirements.curl, requirements.h2load, requirements.registry, requirements.restic, requirements.rsync]
-    : failureRequirements),
-]);
+await setUp(steps, [requirements.wg, requirements.wireguard, ...listRequirements()]);
 const images = await steps.step("demo images", buildDemoImages);
 // Build first, so that the benchmarks run the binary that users install instead of the sources.
 if (process.env["SKEIN_LAB_SKEIND"] === undefined)
@@ -94,7 +92,9 @@ if (process.env["SKEIN_LAB_SKEIND"] === undefined)
 process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;
 const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.down());
 await downAll();
-if (failureRuns === undefined) await runInSharedLab().finally(downAll);
+if (oneServerCases !== undefined)
+  process.exitCode = (await runOneServer(oneServerCases, steps).finally(downAll)) ? 0 : 1;
+else if (failureRuns === undefined) await runInSharedLab().finally(downAll);
 else if (!(await runFailures(failureRuns, images, steps))) process.exitCode = 1;
 
 async function runInSharedLab(): Promise<void> {
@@ -109,9 +109,17 @@ async function runInSharedLab(): Promise<void> {
   print(rows);
 }
 
-function parseFailureArguments(): readonly FailureRun[] {
+function listRequirements() {
+  if (oneServerCases !== undefined) return oneServerRequirements;
+  if (failureRuns !== undefined) return failureRequirements;
+  return [requirements.curl, requirements.h2load, requirements.registry, requirements.restic, requirements.rsync];
+}
+
+/** Parses the other arguments if `name` is among them. */
+function parseSuite<Selection>(name: string, parse: (args: readonly string[]) => Selection): Selection | undefined {
+  if (!words.includes(name)) return undefined;
   try {
-    return selectFailureRuns(words.filter((arg) => arg !== "failures"));
+    return parse(words.filter((arg) => arg !== name));
   } catch (error) {
     return exitWithError(getErrorMessage(error));
   }
