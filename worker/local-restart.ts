@@ -6,10 +6,12 @@ import { restartBlockers } from "../model/task/local-restart.ts";
 
 /** A report as the worker stores it. The leader ignores the additional fields. */
 export interface LocalReport extends TaskReport {
-  /** The times of the container's latest restarts without a leader. */
+  /** The times of the container's latest restarts without a leader, or on a full disk. */
   readonly restartedAt?: readonly Instant[];
   /** Set on an interrupted task until its container has been started again. */
   readonly awaitsResume?: true;
+  /** Set together with `awaitsResume` if the task has exited by itself on a full disk. */
+  readonly exitDelayMs?: number;
 }
 
 /** A search for the leader must last this long before the node restarts anything. An election takes less time. */

@@ -10,6 +10,7 @@ import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
+import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
 import { decideResume, getProbeTime, type HealthProbe, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
@@ -47,6 +48,8 @@ export interface TaskContext {
   readonly healthProbe?: HealthProbe;
   /** True if the node has a leader, and has received the assignments of the current session. */
   readonly hasLeader?: boolean;
+  /** Set while a disk is full. `isOnlyNode` is true if the cluster has no other node. */
+  readonly fullDisk?: { readonly isOnlyNode: boolean } | undefined;
   /** The time since which the node has been searching for a leader. */
   readonly leaderlessSince?: MonotonicTime | undefined;
 }
@@ -178,6 +181,8 @@ export function buildFailureReport(context: TaskContext, error: string): NewRepo
 
 /** Returns the report for an interrupted task that does not resume. The leader replaces it without using an attempt. */
 export function buildInterruptionReport(context: TaskContext, cause?: string): NewReport {
+  if (context.report?.exitDelayMs !== undefined)
+    return buildFailureReport(context, `the container exited on a full disk${cause === undefined ? "" : `: ${cause}`}`);
   const report = buildFailureReport(context, cause === undefined ? interruptedError : `${interruptedError}: ${cause}`);
   return context.item?.spec.RestartPolicy?.Condition === "none" ? report : { ...report, isInterrupted: true };
 }
@@ -216,8 +221,12 @@ function stepInterrupted(context: TaskContext, item: TaskItem, now: MonotonicTim
   if (container === undefined)
     return { do: "report", report: buildInterruptionReport(context, "the container no longer exists") };
   if (container.state === "running") return { do: "report", report: buildRestartReport(context) };
+  const dueAt = context.reportedAt + (context.report?.exitDelayMs ?? 0);
+  if (now < dueAt) return { do: "wait", until: dueAt };
   const graceEnd = leaderlessSince + leaderlessGraceMs;
-  const decision = decideResume(item, hasLeader === true ? "present" : now < graceEnd ? "pending" : "absent");
+  // A single server has no leader while its Raft log is full, and no other node can have taken over.
+  const terms = context.fullDisk?.isOnlyNode === true ? withoutBlocker(item) : item;
+  const decision = decideResume(terms, hasLeader === true ? "present" : now < graceEnd ? "pending" : "absent");
   if (decision.do === "wait") return { ...decision, until: now < graceEnd ? graceEnd : never };
   if (decision.do === "fail") return { do: "report", report: buildInterruptionReport(context) };
   return path.ready ? { do: "resume" } : waitForDataPlane(context, now);
@@ -285,7 +294,7 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
 function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
-  if (container.state !== "running") return reportExit(context, container);
+  if (container.state !== "running") return resumeOnFullDisk(context, item, now) ?? reportExit(context, container);
   // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
@@ -296,6 +305,18 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
   return hasUnreportedNames(context) || !isSame(context.report?.closedPorts, closedPorts)
     ? reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) })
     : awaitNextCheck(item, routes, now);
+}
+
+function resumeOnFullDisk(context: TaskContext, item: TaskItem, now: MonotonicTime): Step | undefined {
+  const { fullDisk, report, container, stop, startedAt = now } = context;
+  if (fullDisk === undefined || report === undefined || stop !== undefined) return undefined;
+  const state = container?.exitCode === 0 ? "complete" : "failed";
+  const exitDelayMs = getFullDiskDelay(item, { ...report, state }, now - startedAt);
+  if (exitDelayMs === undefined) return undefined;
+  return {
+    do: "report",
+    report: { ...buildRestartReport(context), isInterrupted: true, awaitsResume: true, exitDelayMs },
+  };
 }
 
 function awaitNextCheck(item: TaskItem, { checkAt = never }: RouteReadiness, now: MonotonicTime): Step {

@@ -245,6 +245,7 @@ class WorkerImpl implements Worker {
       onReport: (report, previous) => this.#onReport(report, previous),
       engineRun: savedState.engineRun,
       hasLeader: () => this.#assignedSession !== undefined && this.#assignedSession === this.#session.current?.signal,
+      getFullDisk: () => (this.#diskMonitor.isFull ? { isOnlyNode: !this.#hasPeers() } : undefined),
       beforeResume: async (task, until) => {
         await this.#awaitSecretsAndConfigs(task, until);
         // A session's first assignments precede the commit that marks the node as ready, which a replacement can too.
@@ -654,6 +655,10 @@ class WorkerImpl implements Worker {
       this.#actions.neededNetworks(this.#activeAssignments());
     if (getNeededNetworks() !== undefined)
       await this.#actions.networks.removeUnused((name) => getNeededNetworks()?.has(name) ?? true);
+  }
+
+  #hasPeers(): boolean {
+    return [...this.#assignments.values()].some((item) => item.kind === "peer" && item.nodeId !== this.#options.nodeId);
   }
 
   #getImageDiskLimit(): number {

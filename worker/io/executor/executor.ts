@@ -52,6 +52,7 @@ export interface ExecutorOptions {
   readonly engineRun: string | undefined;
   /** See `TaskContext.hasLeader`. */
   hasLeader(): boolean;
+  getFullDisk(): TaskContext["fullDisk"];
   /** Resolves when the node has everything from the leader that it needs to resume the task. */
   beforeResume(task: TaskItem, signal: AbortSignal): Promise<void>;
   beforeRemove(record: TaskRecord): Promise<unknown>;
@@ -232,7 +233,7 @@ export class Executor {
     const path = this.#options.dataPlaneSync.getStatus(record.version);
     const leaderlessSince = this.#leaderlessSince;
     const hasLeader = leaderlessSince === undefined && this.#options.hasLeader();
-    return { ...record.context, path, hasLeader, leaderlessSince };
+    return { ...record.context, path, hasLeader, leaderlessSince, fullDisk: this.#options.getFullDisk() };
   }
 
   #forget(record: TaskRecord): void {
@@ -396,16 +397,26 @@ export class Executor {
   }
 
   async #resume(record: TaskRecord, signal: AbortSignal): Promise<void> {
-    const { actions, log } = this.#options;
-    const task = record.item();
-    await actions.prepareResume(task, assertPresent(record.context.container, "the container of a resumed task"));
+    const { actions, clock, log } = this.#options;
+    const [task, { report }] = [record.item(), record.context];
+    const container = assertPresent(record.context.container, "the container of a resumed task");
+    const hasExited = report?.exitDelayMs !== undefined;
+    // The files of a task that has exited still exist, and rewriting them on a full disk could destroy them.
+    if (hasExited && !actions.taskFiles.hasLostSecrets(task)) await actions.requireRestartable(task, container);
+    else await actions.prepareResume(task, container);
     await this.#requireHostPorts(record);
     if (this.#getNextStep(record).do !== "resume") return; // The assignments have changed during the checks.
     if (!this.#buildContext(record).hasLeader) this.#requireUnusedVolumes(record);
-    log("info", "starting an interrupted task again", { task: record.id, service: task.serviceName });
+    const details = { task: record.id, service: task.serviceName };
+    if (hasExited)
+      log("warn", "restarting a task that exited on a full disk", { ...details, exitCode: container.exitCode });
+    else log("info", "starting an interrupted task again", details);
     record.markRestarted();
     await this.#start(record, signal);
-    this.report(buildRestartReport(this.#buildContext(record)));
+    this.report({
+      ...buildRestartReport(this.#buildContext(record)),
+      ...(hasExited && { restartedAt: addRestart(task, report, clock.now()) }),
+    });
   }
 
   #requireUnusedVolumes(record: TaskRecord): void {

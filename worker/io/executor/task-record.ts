@@ -14,7 +14,7 @@ import { label } from "../../naming.ts";
 import type { TaskContext } from "../../step.ts";
 import type { Log } from "../log.ts";
 
-type RecordContext = Omit<TaskContext, "path" | "hasLeader" | "leaderlessSince">;
+type RecordContext = Omit<TaskContext, "path" | "fullDisk" | "hasLeader" | "leaderlessSince">;
 
 /** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {

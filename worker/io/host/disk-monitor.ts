@@ -38,6 +38,10 @@ export class DiskMonitor {
     return this.#exhaustedDirectories.length > 0 ? { exhaustedDisks: this.#exhaustedDirectories } : {};
   }
 
+  get isFull(): boolean {
+    return this.#exhaustedDirectories.length > 0;
+  }
+
   /** Checks the disks every few seconds until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
