@@ -62,7 +62,10 @@ test("groups nodes with the same finding on one line", async () => {
 
 test("reports nodes that are outdated, are down, or send invalid responses", async () => {
   addNode("old\u001b[2J", { isFormer: true });
-  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*does not support the checks/) });
+  expect(await doctor()).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/warning: old.*does not support the checks/),
+  });
   addNode("odd", { reply: { results: [{ kind: "constructor" }] } });
   endpoint.manager.put(
     "node",
@@ -78,6 +81,21 @@ test("warns about a low neighbour table limit, and suggests the fix", async () =
   const stdout = expect.stringMatching(
     /neighbour-table +warning.*warning: a.*: gc_thresh3 is 1024; .*sysctl --system/s,
   );
+  expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
+});
+
+test("gives no reason for a skipped check if no node could be tested", async () => {
+  endpoint.manager.put("node", sample.node("a", "a", { status: { state: "down", message: "", address: "" } }));
+  expect((await doctor()).stdout).toMatch(/restic +not tested\n/);
+});
+
+test("warns about two managers, and names a command that works", async () => {
+  for (const name of ["a", "b"]) {
+    addNode(name);
+    const node = [...endpoint.manager.view().nodes()].at(-1);
+    endpoint.manager.put("node", { ...node, spec: { ...node.spec, Role: "manager" } });
+  }
+  const stdout = expect.stringMatching(/warning: a, b: with two managers.*`skein node demote b`/);
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
 });
 

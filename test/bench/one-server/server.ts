@@ -4,9 +4,9 @@ import { startDaemons } from "../../../deploy/lab/daemons.ts";
 import type { Lab } from "../../../deploy/lab/lab.ts";
 import { type HostPlan, router } from "../../../deploy/lab/plan.ts";
 import { powerOn } from "../../../deploy/lab/power.ts";
-import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
+import { interruptions, stopEngine } from "../../e2e/harness/reboot.ts";
 
 export interface BootOptions {
   readonly address?: string;
@@ -71,16 +71,12 @@ export class Server {
   }
 
   /** Stops the daemons in the order of their systemd units, and powers the host off. */
-  async shutDown(): Promise<void> {
-    await this.stopEngine();
-    await this.#lab.stopAgent("m1");
-    await this.cutPower();
+  shutDown(): Promise<void> {
+    return interruptions["a clean reboot"]("m1");
   }
 
-  async stopEngine(): Promise<void> {
-    const findEngine = () => findHostProcesses(readProcesses(), this.#host).engine;
-    process.kill(assertPresent(findEngine(), "the engine's process").pid, "SIGTERM");
-    await until({ what: "the engine to exit", timeoutMs: 60_000 }, async () => findEngine() === undefined);
+  stopEngine(): Promise<void> {
+    return stopEngine("m1");
   }
 
   setClock(offset: string): void {

@@ -196,13 +196,13 @@ describe("secrets and configs", () => {
   });
 });
 
-test("does not schedule tasks with HTTP routes on nodes that the routing mesh cannot reach", () => {
+test("prefers nodes that the routing mesh can reach for tasks with HTTP routes", () => {
   scenario.describe("w1", { meshReach: "none" });
-  create("plain", "constraint=node.hostname==w1");
-  create("web", `constraint=node.hostname==w1 ${route("a.test")}`);
-  const nodesOf = (name: string) =>
-    [...scenario.world.state.tasksOfService(getService(name).id)].map(({ nodeId }) => nodeId);
-  expect([nodesOf("plain"), nodesOf("web")]).toEqual([["w1"], [undefined]]);
+  create("plain", "replicas=4");
+  create("web", `replicas=4 ${route("a.test")}`);
+  const usesW1 = (name: string) =>
+    [...scenario.world.state.tasksOfService(getService(name).id)].some(({ nodeId }) => nodeId === "w1");
+  expect([usesW1("plain"), usesW1("web")]).toEqual([true, false]);
 });
 
 describe("limits of a stack", () => {
