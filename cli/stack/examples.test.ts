@@ -8,6 +8,7 @@ import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import type { StackContent } from "../../model/stack/api.ts";
 import { skein } from "../test/session.ts";
 import { type Stub, startStub } from "../test/stub.ts";
 
@@ -115,12 +116,13 @@ describe.each(examples)(
         exitCode: 0,
         said: warnings.map((text) => expect.stringContaining(text)),
       });
-      for (const { call, body } of stub.writes()) {
-        if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
-        if (call === "POST /secrets/create") validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(body));
-        if (call === "POST /configs/create") validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(body));
-        if (call === "POST /services/create") validateServiceSpec(parseServiceSpec(body));
-      }
+      // The cast matches the deploy's only request.
+      const { Networks = [], Secrets = [], Configs = [], Services = [] } = stub.writes()[0]?.body as StackContent;
+      expect(Services).not.toEqual([]);
+      for (const spec of Networks) validateNetworkSpec(parseNetworkSpec(spec));
+      for (const spec of Secrets) validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(spec));
+      for (const spec of Configs) validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(spec));
+      for (const { Spec } of Services) validateServiceSpec(parseServiceSpec(Spec));
     });
   },
 );

@@ -33,8 +33,6 @@ export interface StubState {
   /** The swarm state of the local node. */
   localNodeState: string;
   autolock: boolean;
-  /** Called between a command's last read of a service and its update. */
-  beforeUpdate: (() => void) | undefined;
   readonly services: Map<string, Row>;
   /** Secrets and configs by name. */
   readonly stored: Readonly<Record<"secret" | "config", Map<string, Row>>>;
@@ -59,7 +57,6 @@ export function createStubState(): StubState {
     updateStatus: undefined,
     statusAfterUpdate: undefined,
     errorResponse: undefined,
-    beforeUpdate: undefined,
     logLine: "hello, world",
     localNodeState: "active",
     autolock: false,
@@ -210,7 +207,6 @@ function handleServices(
     });
     return { status: 201, json: { ID: id } };
   }
-  if (verb === "update") state.beforeUpdate?.();
   const row = [...services.values()].find((service) => service["ID"] === name || getName(service) === name);
   if (row === undefined) return notFound(`service ${name}`);
   if (verb === "update" && request.query.get("version") !== String((row["Version"] as Row)["Index"]))

@@ -64,7 +64,7 @@ function findDeployedImage({ spec, before }: FileService): string | undefined {
 }
 
 /** Copies the image and its platforms. A platform in the compose file overrides the image's platforms. */
-export function copyImage(task: TaskSpec, source: TaskSpec): TaskSpec {
+function copyImage(task: TaskSpec, source: TaskSpec): TaskSpec {
   const Platforms = task.Placement?.Platforms?.length ? task.Placement.Platforms : source.Placement?.Platforms;
   return {
     ...task,

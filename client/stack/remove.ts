@@ -38,7 +38,7 @@ export async function removeStack(context: ClientContext, stack: string): Promis
   return "failed";
 }
 
-export interface StackObject {
+interface StackObject {
   readonly kind: "service" | "secret" | "config" | "network";
   readonly id: string;
   readonly name: string;
@@ -49,7 +49,7 @@ export interface StackObject {
  * Lists the stack's objects in removal order. Services come first, because the managers refuse to remove an object that
  * a service still uses.
  */
-export async function listStackObjects(api: Api, stack: string): Promise<readonly StackObject[]> {
+async function listStackObjects(api: Api, stack: string): Promise<readonly StackObject[]> {
   const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
   // Check the stack label again. If a daemon or proxy ignored the filter, this command would otherwise remove the
   // objects of other stacks.
@@ -98,7 +98,7 @@ async function removeAll(
 }
 
 /** Ignores an object that has already been removed. */
-export async function removeIfExists(api: Api, path: string): Promise<void> {
+async function removeIfExists(api: Api, path: string): Promise<void> {
   await ignoreNotFound(api.delete(path));
 }
 

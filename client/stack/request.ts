@@ -108,7 +108,7 @@ export function toRevisionFields({
   };
 }
 
-export function listDependencyNames({ stack, compose }: StackRequest, key: string): readonly string[] {
+function listDependencyNames({ stack, compose }: StackRequest, key: string): readonly string[] {
   return getDependencies(key, compose.services ?? {}).map((other) => `${stack}_${other}`);
 }
 

@@ -3,7 +3,6 @@ import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { type Api, ApiError, ignoreNotFound } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
-import { isDeepEqual } from "../equal.ts";
 
 export type SecretConfigKind = "secret" | "config";
 
@@ -41,26 +40,6 @@ export function getNextVersionName(
   newest: SecretOrConfig | undefined,
 ): string {
   return newest === undefined ? Name : `${Name}.${getVersionNumber(newest) + 1}`;
-}
-
-interface FilePreview {
-  readonly name: string;
-  readonly effect: "create" | "change" | "keep";
-}
-
-/**
- * Predicts the result of `storeFile`. The content cannot be compared directly, because the managers never return a
- * secret's content. Instead, this function sends an update with the file's content and the existing labels. If the
- * content differs, the managers reject the update. If it is the same, the update changes nothing.
- */
-export async function previewFile(api: Api, kind: SecretConfigKind, spec: SecretOrConfigSpec): Promise<FilePreview> {
-  const newest = (await listVersions(api, kind, spec.Name)).at(-1);
-  if (newest === undefined || !(await tryUpdateLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
-    return { effect: "create", name: getNextVersionName(spec, newest) };
-  }
-  const { Name: name, Labels } = newest.Spec;
-  const effect = isDeepEqual(toVersionSpec(spec, name).Labels, Labels) ? "keep" : "change";
-  return { effect, name };
 }
 
 /** Lists all versions, oldest first. */

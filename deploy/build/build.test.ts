@@ -59,7 +59,7 @@ test("the built CLI runs without sources or node_modules", async () => {
       "shop",
     ];
     await runBuilt("skein", "--host", stub.host, ...deploy);
-    expect(stub.writes().map(({ call }) => call)).toContain("POST /services/create");
+    expect(stub.writes().map(({ call }) => call)).toContain("POST /skein/v1/stacks/shop/deploy");
   } finally {
     await stub.stop();
   }

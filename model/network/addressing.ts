@@ -37,10 +37,6 @@ export function getPools(network: NetworkAddressing): readonly Pool[] {
   return [...getIpv4Pools(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
 }
 
-export function hasMultipleSubnets(network: ExtraSubnets | undefined): boolean {
-  return network?.ipv6 !== undefined || network?.morePools !== undefined;
-}
-
 export function getExtraSubnets({ morePools, ipv6 }: ExtraSubnets): ExtraSubnets {
   return { ...(morePools !== undefined && { morePools }), ...(ipv6 !== undefined && { ipv6 }) };
 }

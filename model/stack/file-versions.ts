@@ -6,7 +6,7 @@ import type { NamedLabels } from "./spec.ts";
 export const fileKinds = ["secret", "config"] as const;
 
 /** On every version except the first. The value is the name of the first version. */
-export const versionLabel = "skein.version-of";
+const versionLabel = "skein.version-of";
 
 export function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
   return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };

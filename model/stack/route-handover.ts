@@ -1,5 +1,4 @@
 import { isReservation } from "../http/reservation.ts";
-import { isHttpLabel } from "../http/route.ts";
 import {
   findLabeledRoute,
   findServingRoute,
@@ -68,8 +67,4 @@ function listUrlHandovers(
     })
     .filter(({ first, last }) => first !== last)
     .map((order) => ({ ...order, url: host + path, successor: successor.name }));
-}
-
-export function getRouteLabels({ Labels }: NamedLabels): NamedLabels["Labels"] {
-  return Object.fromEntries(Object.entries(Labels).filter(([label]) => isHttpLabel(label)));
 }

@@ -73,15 +73,6 @@ function filterReservations<Service extends { readonly Spec: NamedLabels }>(
   return services.filter(({ Spec }) => isReservation(Spec));
 }
 
-/** Returns the warning for a reservation that a failed deploy leaves behind. */
-export function describeReservation({ Name, Labels }: NamedLabels): string {
-  const urls = listLabeledRoutes(Labels).flatMap(({ route }) => route.hosts.map((host) => host + route.path));
-  return (
-    `service ${Name} responds to ${urls.join(", ")} with the maintenance page as long as the protected route is missing. ` +
-    "The next successful deploy removes that service"
-  );
-}
-
 function isProtected({ labels, route }: LabeledRoute): boolean {
   return listAccessLabels(labels, route.name).length > 0;
 }

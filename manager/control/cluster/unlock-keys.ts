@@ -35,6 +35,6 @@ export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind:
 }
 
 /** Whether autolock is enabled, even if the key has not been revealed to a user yet. */
-export function isAutolocked(draft: Draft): boolean {
+function isAutolocked(draft: Draft): boolean {
   return getCluster(draft).spec.EncryptionConfig.AutoLockManagers;
 }

@@ -5,7 +5,7 @@ import type { ServiceSpec } from "../../service/spec.ts";
 import type { LabelGroup } from "../registry.ts";
 import { getNodeVolumeSources, volumeAffinityLabel } from "../volume-affinity.ts";
 
-export const standbyLabels = {
+const standbyLabels = {
   /** The interval between refreshes of the standby copy, or `off`. */
   every: "skein.standby",
   maxPause: "skein.standby.max-pause",
