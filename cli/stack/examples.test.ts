@@ -116,8 +116,11 @@ describe.each(examples)(
         exitCode: 0,
         said: warnings.map((text) => expect.stringContaining(text)),
       });
-      // The cast matches the deploy's only request.
-      const { Networks = [], Secrets = [], Configs = [], Services = [] } = stub.writes()[0]?.body as StackContent;
+      // The managers resolve the IDs before they validate a service.
+      const request: StackContent = JSON.parse(JSON.stringify(stub.writes()[0]?.body), (key, value) =>
+        /^(Secret|Config)ID$/.test(key) ? "id" : value,
+      );
+      const { Networks = [], Secrets = [], Configs = [], Services = [] } = request;
       expect(Services).not.toEqual([]);
       for (const spec of Networks) validateNetworkSpec(parseNetworkSpec(spec));
       for (const spec of Secrets) validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(spec));
