@@ -1,15 +1,15 @@
-import type { Json } from "./stub-state.ts";
-import type { StackDeployRequest } from "../../model/stack/api.ts";
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { docker, hasRecordedDockerCli } from "../../deploy/setup/docker-cli.ts";
+import type { StackDeployRequest } from "../../model/stack/api.ts";
 import { type Flags, parseFlags } from "../flag.ts";
 import { createFlags, updateFlags } from "../service/spec/flags.ts";
 import { type CommandLine, commandLines } from "./command-lines.ts";
 import { skein } from "./session.ts";
 import { type RecordedRequest, type Stub, startStub } from "./stub.ts";
+import type { Json } from "./stub-state.ts";
 
 /*
  * docker-requests.json records the requests of docker 28.2.2 for each command line. Skein must send the same requests.
@@ -96,14 +96,20 @@ describe.runIf(hasDocker)("docker still matches the recorded requests", () => {
 /** Skein sends a stack in one request, and the managers resolve the IDs. Docker sends a request for each object. */
 function expectSameObjects(sent: readonly RecordedRequest[], recorded: readonly RecordedRequest[]): void {
   expect(sent.map(({ call }) => call)).toEqual([expect.stringMatching(/^POST \/skein\/v1\/stacks\/\w+\/deploy$/)]);
-  const { Networks, Secrets, Configs, Services, Prune } = sent[0]?.body as StackDeployRequest<Json, Json>; // Skein's request.
+  const { Networks, Secrets, Configs, Services, Prune } = (sent[0]?.body ?? {}) as StackDeployRequest<Json, Json>; // Skein's request.
   const list = (kind: string): readonly unknown[] =>
     recorded
       .filter(({ call }) => call.startsWith(`POST /${kind}/`))
-      .map(({ body }) => JSON.parse(JSON.stringify(body, (key, value) => (/^(Secret|Config)ID$/.test(key) ? "" : value))));
+      .map(({ body }) =>
+        JSON.parse(JSON.stringify(body, (key, value) => (/^(Secret|Config)ID$/.test(key) ? "" : value))),
+      );
   // Docker omits the networks that already exist.
   expect(Networks).toEqual(expect.arrayContaining([...list("networks")]));
-  for (const [kind, objects = []] of Object.entries({ secrets: Secrets, configs: Configs, services: Services?.map(({ Spec }) => Spec) })) {
+  for (const [kind, objects = []] of Object.entries({
+    secrets: Secrets,
+    configs: Configs,
+    services: Services?.map(({ Spec }) => Spec),
+  })) {
     expect(objects).toHaveLength(list(kind).length);
     for (const object of list(kind)) expect(objects).toContainEqual(object);
   }

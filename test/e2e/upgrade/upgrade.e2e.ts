@@ -44,14 +44,15 @@ afterAll(() => lab.down());
  */
 async function waitUntilServing(replicas: number): Promise<void> {
   await waitForContainers("counter_agent", nodeNames.length);
-  for (const url of pages()) {
+  const waitForTasks = async (url: string): Promise<void> => {
     const tasks = new Set<string>();
     await eventually(`${replicas} tasks to count at ${url}`, async () => {
       const task = /^task: (\S+)$[\s\S]*^count: \d+$/m.exec((await fetchFromClient(url)) ?? "")?.[1];
       if (task !== undefined) tasks.add(task);
       return tasks.size === replicas;
     });
-  }
+  };
+  await Promise.all(pages().map(waitForTasks));
 }
 
 /** Returns each container's start time and overlay address, the virtual IPs, and the subnet. */

@@ -164,7 +164,7 @@ const reportedContent = {
   empty: "empty",
   // A blank disk attracts a first task, but does not take the place of lost data.
   "blank disk": "mounted",
-  
+
   unmounted: "data",
 } as const;
 

@@ -1,7 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { restoreOnNewManager } from "../../../control/test/restore.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
-import { joinCommand, TestLeader } from "../../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../../plan/scenario/runner.ts";
 import { createAlertController } from "./alerts.ts";
 import { createHeartbeatController } from "./heartbeats.ts";

@@ -75,7 +75,7 @@ export const copyCommands: CommandTable<CopyCommand> = {
     apply: noteRevertedVolume,
   },
   previewCopyChange: {
-      routes: [
+    routes: [
       {
         method: "POST",
         path: "/skein/v1/volumes/:id/preview",

@@ -29,7 +29,6 @@ export class StackCluster {
   readonly commands: string[] = [];
   #leader = this.#elect();
 
-
   get states(): readonly string[] {
     return (this.world.state.stack("shop")?.revisions ?? []).map(({ state }) => state);
   }
