@@ -81,8 +81,19 @@ test("reports the lost writes from the return of the old node until its copy is 
   expect(getProblems()).toEqual([]);
   cluster.setStatus("w1", "ready");
   cluster.settle();
-  expect(getProblems()).toMatchObject([{ cause: expect.stringContaining("skein volume rm data wal --node w1") }]);
+  const cause = expect.stringContaining("skein volume rm data wal --node w1");
+  expect(getProblems()).toMatchObject([{ cause, reporter: "w1" }]);
   cluster.node("w1").volumes.clear();
   cluster.settle();
   expect(getProblems()).toEqual([]);
+});
+
+test("advises a failover only while the node of the standby copy is available", () => {
+  const cluster = createCluster();
+  const getProblems = () => findStandbyProblems(cluster.state, cluster.service, cluster.leader.now);
+  cluster.refresh();
+  cluster.setStatus("w1", "down");
+  expect(getProblems()).toMatchObject([{ command: "skein service failover db" }]);
+  cluster.setStatus(cluster.active().to, "down");
+  expect(getProblems()).toMatchObject([{ command: "skein service explain db" }]);
 });
