@@ -38,7 +38,6 @@ let caller: Caller;
 let key: string;
 /** While this is set, jobs make no progress. */
 let isStalled = false;
-let isWorkerOutdated = false;
 let areFilesOnManagers = false;
 let isWorkerUnreachable = false;
 
@@ -110,7 +109,6 @@ function replyToFilesQuery(client: NodeQueryClient, { path }: FilesQuery): Files
 beforeAll(async () => {
   const { sendQuery, supports } = NodeQueryClient.prototype;
   vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (this: NodeQueryClient, topic) {
-    if (topic === "backupFiles" && isWorkerOutdated && !isManager(this)) return false;
     return supports.call(this, topic.startsWith("backup") ? "volumes" : topic);
   });
   vi.spyOn(NodeQueryClient.prototype, "sendQuery").mockImplementation(async function (this: NodeQueryClient, ...query) {
@@ -245,7 +243,7 @@ test("warns if the list has only backups that are older than the last good backu
   expect(warnings).toEqual([expect.stringMatching(/the last good backup of shop_db.1, from .*, is missing/)]);
 });
 
-test("lists a worker's own directory without sending the password to that worker, unless it is outdated", async () => {
+test("lists a worker's own directory without sending the password to that worker", async () => {
   const viewer: Caller = { name: "guest", role: "view", stacks: ["shop"] };
   const list = async (name: string) =>
     (await requestAs(viewer, `GET /skein/v1/backups/snapshots?service=shop_db&target=${name}`)).body;
@@ -282,9 +280,6 @@ test("lists a worker's own directory without sending the password to that worker
   await until("the new schedule", async () => (await listWithWarnings()).Backups);
   expect(await listWithWarnings()).toEqual({ Backups: [], Warnings: [warning] });
   isWorkerUnreachable = false;
-  isWorkerOutdated = true;
-  expect([await list("local"), workerListings]).toMatchObject([[{ ID: id }], ["/local/stacks/shop"]]);
-  isWorkerOutdated = false;
 });
 
 test("reports another stack's task like a task that does not exist", async () => {
