@@ -25,7 +25,7 @@ export function decideResume(item: TaskItem, leader: "present" | "pending" | "ab
   // A failover, a move and a hold change the desired state, so only a replacement remains to be ruled out. A 0.3
   // leader does not send `isReplaced`.
   const { blockedBy, isReplaced = mayShareData(item) } = localRestart;
-  if (leader === "present") return { do: isReplaced ? "fail" : "resume" };
+  if (leader === "present") return { do: isReplaced === "unchecked" ? "wait" : isReplaced ? "fail" : "resume" };
   return blockedBy === undefined
     ? { do: "resume" }
     : { do: "wait", restartRefusal: restartBlockers[blockedBy] ?? blockedBy };

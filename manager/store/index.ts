@@ -11,7 +11,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
-import { holdsAddresses, type Task } from "../../model/task/task.ts";
+import { holdsAddresses, type Task, taskStates } from "../../model/task/task.ts";
 import { isChosenEmpty, isDeletedCopy, isSuperseded } from "../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
@@ -63,9 +63,12 @@ export const indexes = {
      * entry from being applied.
      */
     standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
-    /** Tasks that should run, but whose node is or was down, by service. */
-    away: ({ away, desiredState, serviceId }: Task) =>
-      away !== undefined && desiredState === "running" ? serviceId : undefined,
+    /** Interrupted tasks that should run, and whose node is or was down. */
+    interrupted: ({ away, desiredState, status }: Partial<Task>) =>
+      away !== undefined && desiredState === "running" && status?.isInterrupted === true ? "yes" : undefined,
+    /** The unfinished tasks of a replica slot. */
+    slot: (task: Task) =>
+      task.slot > 0 && taskStates[task.status?.state] <= taskStates.running ? slotKey(task) : undefined,
     /** Tasks that have mounts, by node. */
     withMounts: ({ spec, nodeId }: Partial<Task>) => (spec?.ContainerSpec?.Mounts === undefined ? undefined : nodeId),
     network: ({ attachments }: Task) =>
@@ -169,4 +172,8 @@ function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string
     const { routes } = getServiceSettings(spec);
     return removedAt === undefined && routes.length > 0 ? [...new Set(keysOf(routes))] : undefined;
   };
+}
+
+export function slotKey({ serviceId, slot }: Pick<Task, "serviceId" | "slot">): string {
+  return `${serviceId}/${slot}`;
 }

@@ -17,8 +17,11 @@ export type RestartBlocker = keyof typeof restartBlockers;
 export interface LocalRestart {
   /** If set, only an operator can start the container again while there is no leader. */
   readonly blockedBy?: RestartBlocker;
-  /** Whether another task has taken over while this task's node was down. An interrupted task then does not resume. */
-  readonly isReplaced?: boolean;
+  /**
+   * Whether another task has taken over while this task's node was down. An interrupted task then does not resume. The
+   * leader checks this once the node has reported the interruption.
+   */
+  readonly isReplaced?: boolean | "unchecked";
   /** The times of the leader's restarts that count towards the policy's `MaxAttempts`. */
   readonly attempts?: readonly number[];
 }

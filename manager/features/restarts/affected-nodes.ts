@@ -6,6 +6,7 @@ import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
+import { slotKey } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { countsAttempts, findCopyBlocker, hasDisposableData, isOldCopy } from "./rule.ts";
 
@@ -19,10 +20,9 @@ export function findAffectedNodes(view: IndexedView, changes: readonly RowChange
 
 /** Returns the tasks whose `isReplaced` may have changed. */
 function listUnreachableTasks(view: IndexedView, changes: readonly RowChange[]): readonly Task[] {
-  const services = new Set(
-    changes.flatMap(({ table, row, before }) => (table === "task" ? ((row ?? before)?.serviceId ?? []) : [])),
-  );
-  return [...services].flatMap((id) => view.find("task", "away", id));
+  const tasks = changes.flatMap(({ table, row, before }) => (table === "task" ? (row ?? before ?? []) : []));
+  const slots = new Set(tasks.map(slotKey));
+  return slots.size === 0 ? [] : view.find("task", "interrupted", "yes").filter((task) => slots.has(slotKey(task)));
 }
 
 function changesCopies({ table, row, before }: RowChange): boolean {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { flattenAssignments } from "../../plan/scenario/items.ts";
@@ -16,7 +17,15 @@ function getTerms(...lines: readonly string[]) {
     listItems();
   };
   world.mustRun({ kind: "addBackupTarget", id: "s3", target: { url: "s3:s3.test/b", key: "k", credentials: {} } });
-  for (const line of lines) script.run(line);
+  for (const line of lines) {
+    if (line !== "interrupt") script.run(line);
+    else {
+      const reports = world.state
+        .tasksOfNode(asId("w1"))
+        .map(({ id }) => ({ taskId: id, state: "starting", isInterrupted: true, timestamp: 0, message: "" }) as const);
+      world.observe({ kind: "reports", nodeId: asId("w1"), reports });
+    }
+  }
   return listItems()
     .filter((item) => item.kind === "task")
     .filter(({ serviceName, desiredState }) => serviceName === "db" && desiredState !== "shutdown")
@@ -57,8 +66,9 @@ const lost = ["nodes w1", "availability m1 pause", "create db volume=/srv:/srv",
 
 test("marks a lost task as replaced once its replacement has a node", () => {
   const listReplaced = (...lines: readonly string[]) => getTerms(...lines).map((terms) => terms?.isReplaced);
-  expect(listReplaced(...lost)).toEqual([false]);
-  expect(listReplaced(...lost, "availability m1 active").sort()).toEqual([false, true]);
+  expect(listReplaced(...lost)).toEqual(["unchecked"]);
+  expect(listReplaced(...lost, "interrupt")).toEqual([false]);
+  expect(listReplaced(...lost, "interrupt", "availability m1 active").sort()).toEqual([false, true]);
 });
 
 test("lists the attempts that the leader has used", () => {

@@ -20,6 +20,7 @@ import { isDeletedCopy, isRetiredCopy } from "../../../model/volume/copy-state.t
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
 import { getFeatureTraits } from "../../store/feature-tables.ts";
+import { slotKey } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { expandVolumeName, getTemplateNode } from "../../volume/copies.ts";
 
@@ -40,15 +41,22 @@ export function getLocalRestart(view: IndexedView, service: Service, task: Task)
   if (task.desiredState !== "running" || isTerminal(task) || !isReplica(task)) return undefined;
   if (task.nodeId === undefined || task.spec.Runtime === "attachment") return undefined;
   const blockedBy = findBlocker(view, service, task, task.nodeId);
-  const isReplaced = task.away !== undefined && view.tasksOfService(service.id).some((other) => takesOver(other, task));
+  const isReplaced = checkReplaced(view, task);
   if (blockedBy !== undefined) return { blockedBy, isReplaced };
   if (countsAttempts(task)) return { attempts: listAttempts(view, task), isReplaced };
-  return isReplaced ? { isReplaced } : unrestricted;
+  return isReplaced === false ? unrestricted : { isReplaced };
+}
+
+/** Most tasks of a node that returns have kept running, so their slots are not searched. */
+function checkReplaced(view: IndexedView, task: Task): boolean | "unchecked" {
+  if (task.away === undefined || task.slot === 0) return false;
+  if (task.status.isInterrupted !== true) return "unchecked";
+  return view.find("task", "slot", slotKey(task)).some((other) => takesOver(other, task));
 }
 
 /** Whether the other task may run, or can start, without waiting for the task. */
 function takesOver(other: Task, task: Task): boolean {
-  if (other.id === task.id || task.slot === 0 || other.slot !== task.slot || !isReplica(other)) return false;
+  if (other.id === task.id || !isReplica(other)) return false;
   // If both nodes were down, the newer task resumes.
   if (other.away !== undefined && compareByAge(other, task) < 0) return false;
   return mayBeRunning(other) || (isLive(other) && other.startAfterTask !== task.id && !isUnplacedReplacement(other));
