@@ -118,8 +118,10 @@ async function waitForDaemon(
   await until({ what: description, timeoutMs, progress: () => Math.floor(cpuTime / minCpuTimeIncrease) }, async () => {
     if (await respondsToPing(socket)) return true;
     reportProgress(`waiting for the ${daemon} on ${host.name}`);
-    const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
-    cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
+    const { engine, agent } = findHostProcesses(readProcesses(), host);
+    const daemonProcess = { engine, agent }[daemon];
+    // Both daemons count, because an engine with existing containers is idle until skeind's network driver responds.
+    cpuTime = [engine, agent].reduce((sum, row) => sum + (row === undefined ? 0 : readCpuTime(row.pid)), 0);
     missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
     // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
     // yet.
