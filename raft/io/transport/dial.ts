@@ -17,6 +17,23 @@ export function dial(peer: Peer): grpc.Client {
   return new grpc.Client(peer.address, peer.credentials(), buildChannelOptions(peer));
 }
 
+/**
+ * Connects the channel, and calls `onDone` when it is ready, closed or past the deadline. `Client.waitForReady` of
+ * grpc-js would request another connection when the channel is closed, and that channel then reconnects forever.
+ */
+export function waitUntilReady(channel: grpc.Channel, deadline: number, onDone: (error?: Error) => void): void {
+  const state = channel.getConnectivityState(false);
+  if (state === grpc.connectivityState.READY || state === grpc.connectivityState.SHUTDOWN) {
+    onDone(state === grpc.connectivityState.READY ? undefined : new Error("the connection was closed"));
+    return;
+  }
+  channel.watchConnectivityState(state, deadline, (error) => {
+    if (error === undefined) waitUntilReady(channel, deadline, onDone);
+    else onDone(new Error("Failed to connect before the deadline"));
+  });
+  channel.getConnectivityState(true);
+}
+
 /** Returns the call metadata: the caller's ID, the target member's ID and the caller's address. */
 export function createCallMetadata(peer: Peer): grpc.Metadata {
   const metadata = new grpc.Metadata();

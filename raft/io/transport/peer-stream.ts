@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import type { raft } from "../../proto/gen/raft.js";
 import { toWire } from "./codec.ts";
-import { createCallMetadata, dial, type Peer } from "./dial.ts";
+import { createCallMetadata, dial, type Peer, waitUntilReady } from "./dial.ts";
 import type { Batch } from "./outbox.ts";
 import { memberRemovedStatusText, raftService } from "./wire.ts";
 
@@ -91,7 +91,7 @@ export class PeerStream {
       return;
     }
     this.#client = client;
-    client.waitForReady(Date.now() + connectTimeoutMs * this.#options.slowness(), (error) => {
+    waitUntilReady(client.getChannel(), Date.now() + connectTimeoutMs * this.#options.slowness(), (error) => {
       if (this.#client !== client) return;
       if (error === undefined) this.#open(client);
       else this.#retryLater(Object.assign(error, { code: grpc.status.UNAVAILABLE }));

@@ -36,6 +36,7 @@ export class Peers {
    * received the configuration.
    */
   readonly #addressHints = new Map<number, string>();
+  #isClosed = false;
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -89,15 +90,17 @@ export class Peers {
     return { self, id, address, credentials, peerName: peerName(id), slowness };
   }
 
+  /** Later messages are dropped. A disk write that was still in progress can produce such a message. */
   close(): void {
     this.#notices.release();
+    this.#isClosed = true;
     for (const [id, link] of this.#links) this.#close(id, link);
   }
 
   #link(id: number): PeerLink | undefined {
     const { log, onLost, onGone, onRemoved } = this.#options;
     const peer = this.peer(id);
-    if (peer === undefined) return undefined;
+    if (peer === undefined || this.#isClosed) return undefined;
     const existing = this.#links.get(id);
     if (existing?.options.address === peer.address) return existing;
     if (existing !== undefined) this.#close(id, existing);
