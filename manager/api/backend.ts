@@ -160,7 +160,7 @@ export type ClusterAccess =
       forward: Forward;
       /**
        * Returns the local state once it includes everything committed before the call. Returns undefined if the call
-       * must be forwarded to the leader instead. That happens if the leader's version cannot provide a read index, or
+       * must be forwarded to the leader instead. That happens if the request for the read index fails, or
        * if this follower is far behind.
        */
       rows(signal: AbortSignal): Promise<ReadBackend | undefined>;

@@ -138,7 +138,7 @@ class SyncSimulation {
     // A restarted worker discards any assignments that it had only partly received.
     const held =
       (isRestart ? undefined : this.#connection?.reader.withPartiallyReceivedItems(this.#held)) ?? this.#held;
-    const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
+    const stream = new AssignmentStream(buildInventory(held));
     return { stream, reader: new AssignmentReader(held), messages: [] };
   }
 

@@ -28,7 +28,7 @@ test("batches 10,000 denied requests into two small writes", async () => {
   expect(batches.flat().reduce((sum, { count }) => sum + count, 0)).toBe(10_000);
 });
 
-test("logs denied requests locally when the leader runs an older version that cannot record them", async () => {
+test("logs denied requests locally when the leader responds with an error", async () => {
   const { log, refuse: badRequest } = withLeader(404);
   badRequest("bob", "/v1.44/build?secret=1");
   await vi.runAllTimersAsync();

@@ -38,8 +38,9 @@ async function follow(...outcomes: (ForwardedResponse | Error)[]): Promise<{ tex
   return { text, paths };
 }
 
-test("passes the log stream through unchanged when the leader runs an older version", async () => {
-  expect((await follow(response(200, "as Docker has it\n"))).text).toBe("as Docker has it\n");
+test("passes the leader's error response through unchanged", async () => {
+  const error = '{"message":"service web not found"}';
+  expect((await follow(response(404, error))).text).toBe(error);
 });
 
 test("stops retrying when the service is removed during a leader election", async () => {

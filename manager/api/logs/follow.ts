@@ -37,7 +37,7 @@ export function createFollowRoute(collection: string, clock: Clock): LocalRoute 
       if (!parseLenientBoolean(call.query, "follow")) return context.cluster(call);
       const connection = await connect(context, toRecordRequest(call));
       const header = connection.response.headers[recordsHeader];
-      if (header === undefined) return connection.response;
+      if (header === undefined) return connection.response; // Only an error response lacks the header.
       const info = JSON.parse(header) as RecordStreamInfo; // The cast is safe because another manager wrote the header.
       const format = getLogFormat(call, info.isTerminal);
       const stream = new ResumableLogStream({ context, call, clock, collection, info, format });
@@ -55,13 +55,6 @@ async function connect(context: LocalContext, call: Call): Promise<Connection> {
   const closed = new AbortController();
   const response = await context.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
   return { response, close: () => closed.abort() };
-}
-
-/** Reads the message of an error response. A successful response may never end, so it is closed instead. */
-async function readErrorMessage({ response, close }: Connection): Promise<unknown> {
-  if (response.status !== 200) return getField(JSON.parse((await readBody(response)).toString("utf8")), "message");
-  close();
-  return undefined;
 }
 
 /**
@@ -147,7 +140,7 @@ class ResumableLogStream {
         const connection = await connect(context, request);
         const { response } = connection;
         if (response.headers[recordsHeader] !== undefined) return connection;
-        const message = await readErrorMessage(connection);
+        const message = getField(JSON.parse((await readBody(response)).toString("utf8")), "message");
         if (response.status < 500) return String(message);
       } catch (error) {
         if (error instanceof SkeinError && (error.http < 500 || permanentErrors.includes(error.code)))

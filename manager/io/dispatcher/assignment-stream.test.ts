@@ -149,9 +149,9 @@ test("counts shared assignments towards the per-message limit", () => {
 });
 
 test("splits large assignments across several messages based on their size", () => {
-  const secret = (id: string): AssignmentItem => ({ kind: "secret", id, name: id, data: "x".repeat(3_000_000) });
-  expect(shown(new AssignmentStream(), setOf(secret("a"), secret("b"))).map(({ put }) => put)).toEqual([
-    ["secret/a"],
-    ["secret/b"],
+  const large = (id: string): AssignmentItem => peer(id, "x".repeat(3_000_000));
+  expect(shown(new AssignmentStream(), setOf(large("a"), large("b"))).map(({ put }) => put)).toEqual([
+    ["peer/a"],
+    ["peer/b"],
   ]);
 });

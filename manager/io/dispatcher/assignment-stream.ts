@@ -54,16 +54,10 @@ export class AssignmentStream {
   #sentNodeAssignments: Assignments | undefined;
   /** For each set of shared assignments, the version that was last sent to the worker. */
   #sentSharedVersions = new Map<SharedPart, number>();
-  readonly #isIncremental: boolean;
   #hasDeferredPayloads = false;
 
-  /** `isIncremental` comes from the `incremental` field of the worker's Hello message. */
-  constructor(
-    workerBuckets: readonly AssignmentBucket[] = [],
-    { isIncremental = false }: { readonly isIncremental?: boolean } = {},
-  ) {
+  constructor(workerBuckets: readonly AssignmentBucket[] = []) {
     this.#workerDigests = new Map(workerBuckets.map(({ name, digest }) => [name, digest]));
-    this.#isIncremental = isIncremental;
   }
 
   /**
@@ -79,7 +73,7 @@ export class AssignmentStream {
    * if the worker is already up to date.
    */
   next(all: DesiredAssignments): readonly AssignmentPart[] {
-    const desired = { ...all, own: this.#isIncremental ? this.#applyPayloadLimit(all.own) : all.own };
+    const desired = { ...all, own: this.#applyPayloadLimit(all.own) };
     const { own, shared } = desired;
     const payloadsFollow = own !== all.own;
     const difference =
@@ -141,8 +135,7 @@ export class AssignmentStream {
    */
   #isOnWorker(key: string, item: AssignmentItem): boolean {
     if (!hasDedicatedBucket(item)) return false;
-    if (this.#sentNodeAssignments !== undefined)
-      return this.#isIncremental && !hasItemChanged(this.#sentNodeAssignments.get(key), item);
+    if (this.#sentNodeAssignments !== undefined) return !hasItemChanged(this.#sentNodeAssignments.get(key), item);
     return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
   }
 

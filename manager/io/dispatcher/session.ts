@@ -61,10 +61,12 @@ export class Session {
   /** Undefined until the worker has reported which assignments it has. */
   #stream: AssignmentStream | undefined;
   readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
-  /**
-   * Splits large messages into fragments. Undefined unless the worker's Hello accepts them.
-   */
-  #sender: FragmentSender | undefined;
+  readonly #sender = new FragmentSender({
+    write: (fragment, done) => this.send({ fragment }, done),
+    onIdle: () => {
+      if (this.#needsUpdate) this.update();
+    },
+  });
   /** True if the worker needs another update once the in-flight assignments have been sent. */
   #needsUpdate = false;
   /** The heartbeat period last sent to the worker. */
@@ -133,7 +135,7 @@ export class Session {
       !this.#port.isCaughtUp()
     )
       return;
-    this.#needsUpdate = this.#sender?.isIdle === false;
+    this.#needsUpdate = !this.#sender.isIdle;
     if (this.#needsUpdate) return;
     const desired = this.#port.getAssignments(this.node);
     if (desired === undefined) {
@@ -143,10 +145,7 @@ export class Session {
     this.#sendManagers();
     const parts = stream.next(desired);
     this.#needsUpdate = stream.payloadsFollow;
-    for (const assignments of parts) {
-      if (this.#sender === undefined) this.send({ assignments });
-      else this.#sender.send(dispatcher.session.responseSerialize({ assignments }));
-    }
+    for (const assignments of parts) this.#sender.send(dispatcher.session.responseSerialize({ assignments }));
   }
 
   /** Sends a small message ahead of any in-flight assignments. */
@@ -193,14 +192,6 @@ export class Session {
   #handleHello(hello: NonNullable<WorkerMessage["hello"]>): void {
     this.#isHelloAccepted = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
     this.#stream = undefined;
-    if (hello.incremental) {
-      this.#sender ??= new FragmentSender({
-        write: (fragment, done) => this.send({ fragment }, done),
-        onIdle: () => {
-          if (this.#needsUpdate) this.update();
-        },
-      });
-    }
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = readDescription(hello);
     this.#versionProblem = description && findVersionProblem("this node", description);
@@ -216,7 +207,7 @@ export class Session {
 
   #startAssignments(inventory: readonly skein.v1.Shelf.$Properties[]): void {
     const workerBuckets = inventory.map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" }));
-    this.#stream = new AssignmentStream(workerBuckets, { isIncremental: this.#sender !== undefined });
+    this.#stream = new AssignmentStream(workerBuckets);
     this.update();
   }
 

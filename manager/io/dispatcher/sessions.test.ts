@@ -1,13 +1,14 @@
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../../base/id.ts";
+import { FragmentReceiver } from "../../../proto/fragments.ts";
+import type { skein } from "../../../proto/gen/skein.js";
 import { v1 } from "../../../proto/rpc.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import type { AssignmentPart } from "./assignment-stream.ts";
 import type { SessionCall } from "./session.ts";
 import { Sessions } from "./sessions.ts";
 
@@ -122,6 +123,7 @@ function leader(
 }
 
 class FakeStream extends EventEmitter {
+  readonly #fragments = new FragmentReceiver(Number.POSITIVE_INFINITY);
   readonly #sent: (keys: string) => void;
 
   constructor(takeSent: (keys: string) => void) {
@@ -129,10 +131,14 @@ class FakeStream extends EventEmitter {
     this.#sent = takeSent;
   }
 
-  write({ assignments }: { assignments?: AssignmentPart }): boolean {
-    if (assignments === undefined) return true;
-    const groups = assignments.shared.map((bytes) => v1.AssignmentGroup.decode(bytes).put);
-    this.#sent([...groups.flat(), ...assignments.put].map(({ key }) => key).join());
+  write({ fragment }: skein.v1.ManagerMessage.$Properties, done?: () => void): boolean {
+    const message = fragment == null ? undefined : this.#fragments.add(fragment);
+    const assignments = message && v1.ManagerMessage.decode(message).assignments;
+    if (assignments != null) {
+      const groups = (assignments.shared ?? []).map((bytes) => v1.AssignmentGroup.decode(bytes).put);
+      this.#sent([...groups.flat(), ...(assignments.put ?? [])].map(({ key }) => key).join());
+    }
+    done?.();
     return true;
   }
 

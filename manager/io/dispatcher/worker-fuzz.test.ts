@@ -31,7 +31,10 @@ class FakeStream extends EventEmitter {
       this.isOpen = false;
     });
   }
-  write = () => true;
+  write(_message: unknown, done?: () => void): boolean {
+    done?.();
+    return true;
+  }
   end = () => undefined;
   getPeer = () => "192.0.2.1:1";
 }

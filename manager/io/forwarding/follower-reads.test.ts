@@ -45,7 +45,7 @@ test("sends a new read index request for reads that arrive while a request is in
   expect(questions).toHaveLength(2);
 });
 
-test("forwards a read when the leader runs an older version and returns no read index", async () => {
+test("forwards a read when the leader returns no read index", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);

@@ -1,12 +1,12 @@
 import type { Duplex } from "node:stream";
-import * as grpc from "@grpc/grpc-js";
+import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { Tunnel } from "../../../base/io/tunnel.ts";
 import type { ChannelHeader, ChannelRequest } from "../../../model/node/channel.ts";
 import type { skein } from "../../../proto/gen/skein.js";
-import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
+import { fromServiceError, getRedirect } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
@@ -47,8 +47,6 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** The Raft term in which the leader was found not to support the ReadPoint RPC, or undefined. */
-  #termWithoutReadIndex: number | undefined;
 
   constructor(options: RequestForwarderOptions) {
     this.#options = options;
@@ -58,14 +56,13 @@ export class RequestForwarder {
   async requestReadIndex(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
     const address = this.remoteLeaderAddress();
     const { id: raftId, term } = this.#options.raft.status();
-    if (address === undefined || term === this.#termWithoutReadIndex) return undefined;
+    if (address === undefined) return undefined;
     try {
       return await this.#runWhileLeader(address, 0, (deposed) => {
         const signal = AbortSignal.any([deposed, this.#options.stopped]);
         return callWithClient(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
       });
-    } catch (error) {
-      if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
+    } catch {
       // Ignore the error, so that the reads are forwarded to the leader instead. If the error persists, the forwarded
       // request reports it to the client.
       return undefined;

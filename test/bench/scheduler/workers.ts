@@ -62,8 +62,9 @@ class FakeStream extends EventEmitter {
     this.#onMessage = onMessage;
   }
 
-  write(): boolean {
+  write(_message: unknown, done?: () => void): boolean {
     this.#onMessage();
+    done?.();
     return true;
   }
 

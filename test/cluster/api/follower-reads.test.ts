@@ -168,17 +168,17 @@ test("makes an acknowledged write visible to the next read on every manager", as
   }
 });
 
-test("forwards reads to an older leader that does not support read index requests", async () => {
+test("forwards reads to the leader when the read index request fails", async () => {
   const testNodes = await threeManagers();
-  const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
-  const requests = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
+  const failure = new SkeinError("UNAVAILABLE", { reason: "no read index" });
+  const requests = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(failure);
   try {
     const follower = assertPresent(
       await until("a follower", async () => testNodes.find(({ node }) => !node.isLeader)),
       "it",
     );
     for (let at = 0; at < 3; at += 1) expect((await follower.request("GET", "/nodes")).body).toHaveLength(3);
-    expect(requests).toHaveBeenCalledTimes(1);
+    expect(requests).toHaveBeenCalledTimes(3);
   } finally {
     requests.mockRestore();
   }

@@ -229,7 +229,7 @@ export class LeaderStream {
       this.#hasReceivedWelcome = true;
       this.#spreadMs = welcome.spreadMs ?? 0;
       this.#scheduleHeartbeat(welcome.heartbeatMs ?? 0);
-      if (welcome.acceptsFragments) this.#enableFragmentation();
+      this.#enableFragmentation();
       this.#listener.onWelcome();
     } else if (heartbeat != null) {
       this.#spreadMs = heartbeat.spreadMs ?? 0;

@@ -1,8 +1,10 @@
 import * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
+import { limits } from "../../../base/limit.ts";
 import { type AssignmentItem, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { getSharedBucket } from "../../../model/task/assignment-bucket.ts";
 import type { TaskState } from "../../../model/task/task.ts";
+import { FragmentReceiver } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
 import { digestSharedBuckets } from "../session/bucket-digests.ts";
@@ -120,7 +122,11 @@ export class FakeLeader {
       return;
     }
     this.sessions += 1;
-    call.on("data", (message: skein.v1.WorkerMessage.$Properties) => this.#receive(call, message));
+    const fragments = new FragmentReceiver(limits.workerMessageBytesMax);
+    call.on("data", (message: skein.v1.WorkerMessage.$Properties) => {
+      const bytes = message.fragment == null ? undefined : fragments.add(message.fragment);
+      this.#receive(call, bytes === undefined ? message : dispatcher.session.requestDeserialize(bytes));
+    });
     for (const event of ["end", "error", "cancelled"]) call.on(event, () => this.#calls.delete(call));
     call.on("end", () => call.end());
   }

@@ -20,7 +20,7 @@ import { findReplica, type StartedRun } from "./start-run.ts";
  * policy remove a complete backup.
  */
 export function applyFindings(draft: Draft, run: StartedRun, report: JobReport): StartedRun {
-  const { outsideData = [], repositoryWarning, directory, isUncached, commandError } = report;
+  const { outsideData = [], repositoryWarning, directory, commandError } = report;
   const hasDumpError = run.kind === "backup" && commandError !== undefined;
   const spec = findReplica(draft, run)?.service.spec ?? { Labels: {} };
   const missingData = omitIgnoredData(outsideData, spec);
@@ -45,9 +45,6 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
     commandError !== undefined &&
       `the ${hasDumpError ? "dump" : "restore"} command exited with code 0, but the data may be incomplete, because the command printed: ${commandError}`,
     repositoryWarning ?? false,
-    run.kind === "verify" &&
-      isUncached !== true &&
-      `node ${run.hostname} may have read its cache instead of the target: upgrade Skein on that node, and verify again`,
   ].filter((warning) => typeof warning === "string");
   return {
     ...run,

@@ -366,14 +366,6 @@ describe("verification", () => {
     simulation.wait(dayMs);
     expect(jobs[0]).toMatchObject({ verifies: { lastBackup: { service: "db", slot: 1, time } } });
   });
-
-  test("warns when an older node does not confirm that it has read the target", () => {
-    const simulation = withBackup();
-    const run = { ...assertPresent(simulation.runs[0], "a run"), kind: "verify", nodeId: asId<"node">("w1") } as const;
-    const getWarnings = (report: JobReport) => applyFindings(createDraft(simulation.state), run, report).warnings;
-    expect(getWarnings({ state: "complete" })).toEqual([expect.stringContaining("upgrade Skein")]);
-    expect(getWarnings({ state: "complete", isUncached: true })).toBeUndefined();
-  });
 });
 
 describe("data outside the volumes", () => {
