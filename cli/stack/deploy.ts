@@ -17,7 +17,7 @@ import { boolFlag, stringFlag } from "../flag.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 import { openProjectFiles } from "./project-files.ts";
 import { revisionFlags } from "./revision-flags.ts";
-import { isViewer } from "./viewer.ts";
+import { findCaller } from "./viewer.ts";
 
 const flags = {
   ...revisionFlags,
@@ -69,7 +69,12 @@ export const deploy = command({
     }
     enforceStrict(values, warnings.length);
     await requireManager(context.api, stack);
-    if (values["dry-run"] === true && (await isViewer(context.api)))
+    const caller = await findCaller(context.api);
+    if (caller === undefined)
+      throw new CliError(
+        `the daemon at ${context.api.endpoint} is Docker Swarm, not Skein: use "docker stack deploy", or select a Skein manager with --host or --context`,
+      );
+    if (values["dry-run"] === true && caller.Role === "view")
       throw new CliError(
         "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
       );

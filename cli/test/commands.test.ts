@@ -21,6 +21,13 @@ const updateSwarm =
   "POST /swarm/update?rotateManagerToken=false&rotateManagerUnlockKey=false&rotateWorkerToken=false&version=3";
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
+test.each([[[]], [["--dry-run"]]])("`stack deploy` rejects a Docker Swarm before any change (%j)", async (flags) => {
+  stub.state.errorResponse = { pattern: /\/skein\//, status: 404, message: "page not found" };
+  const { exitCode, stderr } = await run("stack", "deploy", ...flags, "-c", "counter.yml", "app");
+  expect(stderr).toContain('is Docker Swarm, not Skein: use "docker stack deploy"');
+  expect([exitCode, stub.writes()]).toEqual([1, []]);
+});
+
 describe("waiting for convergence", () => {
   test("`service create` waits for the tasks and reports convergence", async () => {
     const { exitCode, stdout, stderr } = await run(...create, "nginx");

@@ -1,5 +1,5 @@
 import type { Service, Whoami } from "../../model/api/responses.ts";
-import { type Api, ignoreNotFound } from "../api/api.ts";
+import type { Api } from "../api/api.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import type { StackRequest } from "./request.ts";
 
@@ -16,9 +16,9 @@ export async function listRouteHints(api: Api, { stack, compose }: StackRequest)
 
 async function mayHaveTraefik(api: Api, { services = {} }: Compose): Promise<boolean> {
   if (Object.values(services).some(({ image, command }) => isTraefik(image, command))) return true;
-  // Docker Swarm has neither this endpoint nor routes, and a user who is limited to stacks cannot see all services.
-  const caller = await ignoreNotFound(api.get<Whoami>("/skein/v1/access/whoami"));
-  if (caller === undefined || (caller.Stacks ?? []).length > 0) return true;
+  // A user who is limited to stacks cannot see all services.
+  const caller = await api.get<Whoami>("/skein/v1/access/whoami");
+  if ((caller.Stacks ?? []).length > 0) return true;
   return (await api.get<readonly Service[]>("/services")).some(({ Spec }) => {
     const { Image, Args } = Spec.TaskTemplate.ContainerSpec;
     return isTraefik(Image, Args);
