@@ -5,7 +5,7 @@
 
 /**
  * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. Each
- * package's checksum is in BUILD.sha256, unless an older CLI stored it. The file `previous` contains the ID of the
+ * package's checksum is in BUILD.sha256, unless a 0.1 CLI stored it. The file `previous` contains the ID of the
  * previous build.
  */
 const store = "/var/lib/skein-machine";

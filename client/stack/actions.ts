@@ -78,7 +78,7 @@ function staysStopped({ StoppedBy }: Service, services: readonly Service[]): boo
   if (StoppedBy === undefined || StoppedBy === "stack") return false;
   const causes = services.map((service) => service.StoppedBy);
   if (causes.includes("stack")) return true;
-  // A stack that an older manager has stopped looks as if its file declared every service as stopped.
+  // A stack that 0.2 or earlier has stopped looks as if its file declared every service as stopped.
   const isAllDeclared = services.every((service) => isJob(service) || service.StoppedBy === "spec");
   return StoppedBy === "spec" && !isAllDeclared;
 }

@@ -3,7 +3,7 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 
 /**
  * Returns the key that signs volume marks. The key must be in every backup that predates a mark, including the backups
- * of older versions. It is therefore derived from a secret that every cluster already has: the root CA's key, or the
+ * that 0.1 made. It is therefore derived from a secret that every cluster already has: the root CA's key, or the
  * manager join token if an external CA holds that key. The key is stored before that secret is first rotated.
  */
 export function getMarkKey({ markKey, rootCa, joinTokens }: Cluster): string {

@@ -6,7 +6,7 @@ import { addressKey } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 
 /**
- * Returns the addresses of the node's abandoned tasks. A leader with an older version does not reserve them, so an
+ * Returns the addresses of the node's abandoned tasks. Leaders up to 0.2 did not reserve them, so an
  * address that has a new owner is left out.
  */
 export function listFencedAddresses(view: IndexedView, nodeId: NodeId): readonly TaskAddress[] {

@@ -30,7 +30,7 @@ const limits: readonly RouteLimit[] = [
 ];
 
 /**
- * Throws if the spec takes its stack beyond a limit. A stack that an older version stored with more than the limit can
+ * Throws if the spec takes its stack beyond a limit. A stack that 0.1 stored with more than the limit can
  * still be updated, but cannot grow.
  */
 export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {

@@ -53,7 +53,7 @@ export interface BackupRun
   readonly backupId?: string;
   /** The backup with the ID `backupId`, including its snapshots. This field is cleared when the run ends. */
   readonly backup?: StoredBackup;
-  /** For a restore or recovery: the volumes that it was authorized to replace. Absent if an older leader queued it. */
+  /** For a restore or recovery: the volumes that it was authorized to replace. Absent if 0.1 queued it. */
   readonly volumes?: readonly string[];
   /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
   readonly abandoned?: readonly NodeId[];
@@ -104,7 +104,7 @@ export interface BackupSchedule {
   /** The retention policy, which is stored in order to detect a change. */
   readonly keep?: string;
   /**
-   * If set, a backup fails when the container has data outside its volumes. Schedules that an older version created
+   * If set, a backup fails when the container has data outside its volumes. Schedules that 0.1 created
    * lack this field, so their backups continue and raise an alert instead.
    */
   readonly requiresAllData?: true;

@@ -20,9 +20,9 @@ export interface BackupDescription {
   readonly time: Instant;
   readonly mode?: BackupMode;
   readonly image?: string;
-  /** Absent in manual backups, and in the backups of older versions, which may be manual. */
+  /** Absent in manual backups, and in backups that 0.1 made, which may be manual. */
   readonly isScheduled?: true;
-  /** For a dump: the volumes that the dump command could read. Absent in the dumps of older versions. */
+  /** For a dump: the volumes that the dump command could read. Absent in dumps that 0.1 made. */
   readonly readVolumes?: readonly string[];
 }
 

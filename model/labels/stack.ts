@@ -3,13 +3,13 @@ export const uploadLabel = "skein.upload-of";
 
 /**
  * Service label: the comma-separated keys of the services in `depends_on`. The name is Docker Compose's, because
- * managers of older versions reject unknown `skein.` labels.
+ * the 0.1 managers that predate the label rejected unknown `skein.` labels.
  */
 export const dependsOnLabel = "com.docker.compose.depends_on";
 
 /**
  * Service label: the `container_name`, which is a DNS alias on the networks of the service's stack. An alias in the task
- * template would restart the services that older versions have deployed.
+ * template would restart the services that 0.2 or earlier deployed.
  */
 export const containerNameLabel = "compose.container-name";
 

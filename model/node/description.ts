@@ -4,7 +4,7 @@ import type { View } from "../cluster/view.ts";
 import type { Node } from "./node.ts";
 
 /*
- * Safe accessors for the details that a node reports (`NodeDescription`). Older versions stored them without
+ * Safe accessors for the details that a node reports (`NodeDescription`). Version 0.1 stored them without
  * validation, so a field may have the wrong type. Such a field is treated as missing.
  */
 

@@ -43,7 +43,7 @@ export interface Node {
    * pool's address plus index × 256.
    */
   readonly slice: number;
-  /** Absent if all of the node's certificates were issued by an older version. */
+  /** Absent if all of the node's certificates were issued by 0.1. */
   readonly certificate?: CertificateRecord;
   /** The node's underlay address for VXLAN traffic. */
   readonly dataPathAddress: string;
@@ -127,8 +127,8 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
    */
   readonly networks?: readonly string[];
   /**
-   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Older versions do not measure this
-   * value.
+   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Absent in rows that 0.1
+   * stored.
    */
   readonly pathMtu?: number;
   /**
@@ -137,8 +137,7 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
    */
   readonly localAddress?: string;
   /**
-   * The result of the node's reachability probes over the routing mesh. Absent in older versions, which do not send
-   * probes.
+   * The result of the node's reachability probes over the routing mesh. Absent in rows that 0.1 stored.
    */
   readonly meshReach?: MeshReachability;
   /** The data directories (of the Docker Engine or skeind) whose disk is nearly full. */

@@ -20,7 +20,10 @@ export class NodeQuery<Request, Reply, Result = Reply> {
     this.#parseReply = parseReply;
   }
 
-  /** False if the node runs a version without this query, or if its session is not open. */
+  /**
+   * False if the node's session is not open yet, if the node is too old for this cluster, or if it lacks the handler,
+   * as a node of the previous version does for a new query.
+   */
   isSupportedBy(client: NodeClient | undefined): boolean {
     return client?.supports(this.topic) === true;
   }

@@ -146,7 +146,7 @@ export interface TaskStatus {
   readonly error?: string;
   /**
    * The machine-readable form of `error`, for a task that is waiting for a node or an address. Absent in tasks stored
-   * by older versions.
+   * by 0.1.
    */
   readonly blocked?: BlockedReason;
   /**
@@ -192,7 +192,7 @@ export type BlockedReason = (
   | { readonly kind: "networkFull"; readonly networkId: NetworkId }
 ) & {
   /**
-   * A copy of `TaskStatus.error`. Older versions update that field without updating `blocked`, so a mismatch shows that
+   * A copy of `TaskStatus.error`. Version 0.1 updated that field without updating `blocked`, so a mismatch shows that
    * `blocked` is stale.
    */
   readonly error: string;

@@ -38,7 +38,7 @@ interface Reservation {
   readonly kind: "reserved";
   /** The ID of the move, or of the standby that a failover installs. */
   readonly by: string;
-  /** The source of the move. Earlier versions did not store it. */
+  /** The source of the move. Version 0.1 did not store it. */
   readonly from: NodeId | undefined;
   /** The hostname of that source, if its data was deleted or abandoned during the reservation. */
   readonly lostHost: string | undefined;

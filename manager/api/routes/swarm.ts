@@ -69,7 +69,7 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
   const requested = parseSwarmSpec(readJson(call));
   validateSwarmSpec(requested, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(requested.CAConfig);
-  // Older versions of the skein CLI, whose requests have an idempotency key, remove the name by omitting its label.
+  // Versions of the skein CLI up to 0.2, whose requests have an idempotency key, remove the name by omitting its label.
   const Labels = { ...(hasIdempotencyKey(call) && { [clusterNameLabel]: "" }), ...requested.Labels };
   const spec = { ...requested, Labels, CAConfig: config };
   const newTokens = {

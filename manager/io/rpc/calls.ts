@@ -188,8 +188,7 @@ export function unary<Request, Response>(
 }
 
 /**
- * Converts the error to the status UNAVAILABLE, with a marker that the operation is still in progress. Callers that run
- * an older version ignore the marker, but still retry until they time out.
+ * Converts the error to the status UNAVAILABLE, with a marker that the operation is still in progress.
  */
 function toInProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
   const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));

@@ -16,7 +16,7 @@ export interface OverlayRecord {
   readonly vni: number;
   readonly isEncrypted?: boolean;
   readonly mtu?: number;
-  /** The gateway address with its prefix length. Older versions did not store it. */
+  /** The gateway address with its prefix length. Absent in records that 0.1 stored. */
   readonly gateway?: string;
   /** The gateways of the additional IPv4 subnets and the IPv6 subnet, with prefix lengths. */
   readonly moreGateways?: readonly string[];

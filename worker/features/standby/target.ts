@@ -47,7 +47,7 @@ interface StandbyRecord {
   readonly capturedAt: Instant;
   /** The labels of each volume, by volume name. */
   readonly labels: Readonly<Record<string, Labels>>;
-  /** The result of `measure` for each volume. Older versions did not record it. */
+  /** The result of `measure` for each volume. Version 0.1 did not record it. */
   readonly sizes?: Readonly<Record<string, VolumeSize>>;
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
   readonly spareCaptureId?: string;

@@ -140,7 +140,7 @@ export class Budget {
     const ordered = required.filter(({ issuer }) => issuer === "acme");
     for (const [domain, certificates] of Map.groupBy(ordered, ({ host }) => getRegisteredDomain(host)))
       if (certificates.some(({ owner }) => owner !== certificates[0]?.owner)) this.#sharedDomains.add(domain);
-    // Older versions did not record the owner of an attempt.
+    // Version 0.1 did not record the owner of an attempt.
     const currentOwners = new Map(ordered.map(({ host, owner }) => [host, owner]));
     for (const { host, attempts = [] } of rows) {
       for (const attempt of attempts.filter((recorded) => recorded.directory === directory)) {

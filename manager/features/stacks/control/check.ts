@@ -127,7 +127,7 @@ function createNetwork(draft: Draft, spec: NetworkSpec, actor: Actor, warnings: 
 }
 
 /**
- * Services from an older version or from `docker stack deploy` lack the label for `depends_on`. Adding it must not run a
+ * Services from 0.1 or from `docker stack deploy` lack the label for `depends_on`. Adding it must not run a
  * job again, or replace an update in progress.
  */
 function withoutNewOrderLabel(service: ConfiguredService | undefined, spec: ServiceSpec): ServiceSpec {

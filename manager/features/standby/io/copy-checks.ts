@@ -55,7 +55,7 @@ async function checkCopy(port: LeaderPort, standbyId: string, nodeId: NodeId, si
   } else if (standby?.to === nodeId) {
     const [{ capturedAt }, state] = [standby, getStandbyState(standby)];
     if (capturedAt === undefined || state === "installing") return;
-    // An older node has the copy without reporting it.
+    // The volume report may be older than the copy, or may have been truncated.
     const hasCopy = storage === undefined && (await send(standbyCopyQuery));
     if (hasCopy === (state === "missing"))
       await port.submit({ kind: "noteStandby", standbyId, event: { kind: "checked", hasCopy, capturedAt } }, signal);
