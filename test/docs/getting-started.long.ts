@@ -9,7 +9,7 @@ import { polling, servers, TutorialLab } from "./tutorial-lab.ts";
 import { maskOutput, toOutputPattern } from "./tutorial-output.ts";
 
 /*
- * Follows the tutorial on three hosts with the packages, cuts the power of each host under load, and runs the recipes.
+ * Follows the tutorial from one host to three with the packages, cuts the power of each host under load, and runs the recipes.
  * Each test continues from the previous test's state.
  */
 
@@ -20,6 +20,7 @@ const stepPattern = /^client\$ (?<command>.*)\n(?<output>[\s\S]*?)(?=^client\$ |
 /** Read-only commands are repeated until the cluster has converged. */
 const readOnlyCommand = /^curl (?!-d )|^skein \w+ (ls|ps)\b/;
 let orderedAt = 0;
+let requests: BackgroundCommand | undefined;
 
 beforeAll(() => lab.start(), 900_000);
 afterEach(async ({ task }) => {
@@ -27,7 +28,10 @@ afterEach(async ({ task }) => {
   const script = "set +e; skein node ls; skein stack ps --no-trunc shop; skein service explain shop_db";
   console.log((await lab.attempt(`${script}; skein stack logs --tail 10 shop`)).stdout);
 });
-afterAll(() => lab.hosts.stop());
+afterAll(async () => {
+  await requests?.kill();
+  await lab.hosts.stop();
+});
 
 async function followSteps(markdown: string): Promise<void> {
   const steps = [...markdown.matchAll(stepPattern)].map(({ groups = {} }) => groups);
@@ -44,7 +48,7 @@ async function checkCommand(command: string, output: string): Promise<void> {
     const read = async (): Promise<string> => maskOutput((await lab.attempt(command)).stdout);
     await expect.poll(read, { ...polling, timeout: 60_000, message: command }).toMatch(toOutputPattern(output));
     // The comparison masks the task placement.
-    if (command.endsWith("ps hello_web")) expect(await lab.listNodes("hello_web")).toEqual(servers);
+    if (command.endsWith("'{{.Node}}' hello_web")) expect(await lab.listNodes("hello_web")).toEqual(servers);
     return;
   }
   // The lab has no registry in which to resolve BusyBox.
@@ -57,6 +61,8 @@ async function checkCommand(command: string, output: string): Promise<void> {
 }
 
 async function performAction(action: string): Promise<void> {
+  if (action === "start requests") return await startRequests();
+  if (action === "stop requests") return await checkRequests();
   const [databaseServer = ""] = await lab.listNodes("shop_db");
   if (action === "resolve shop.test") lab.resolveShopTo(servers.find((server) => server !== databaseServer) ?? "");
   else if (action === "power on") await lab.powerOn();
@@ -65,6 +71,22 @@ async function performAction(action: string): Promise<void> {
     await lab.powerOff(databaseServer);
     await lab.waitForLossOfDatabase();
   } else throw new Error(`unknown action in the tutorial: ${action}`);
+}
+
+/** Requests the page from the first server, on a new connection each time, while the other servers join. */
+async function startRequests(): Promise<void> {
+  const curl = `curl -sS --max-time 10 http://${lab.hosts.plan("m1").address}:8080`;
+  requests = new BackgroundCommand(lab.hosts, `sh -c 'while :; do ${curl}; sleep 0.2; done'`);
+  await requests.waitForOutput(/version 2 on m1/);
+}
+
+async function checkRequests(): Promise<void> {
+  for (const server of servers) await requests?.waitForOutput(new RegExp(`on ${server}`));
+  await requests?.kill();
+  const responses = requests?.output.trim().split("\n") ?? [];
+  requests = undefined;
+  console.log(`${responses.length} requests while the servers joined`);
+  expect.soft(responses.filter((line) => !/^version 2 on m\d$/.test(line))).toEqual([]);
 }
 
 test("part 1 of the tutorial prints the documented output", async () => {
