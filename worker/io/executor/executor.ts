@@ -473,7 +473,7 @@ export class Executor {
       record.markFailed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
       // After repeated failures, log a single warning. The task's state does not show the problem, and an operator may
       // need to act.
-      if (record.failures === failuresBeforeWarning)
+      if (record.failures === failuresBeforeWarning && !this.#isEngineSuspect)
         log("warn", `${action.do} operation keeps failing`, { task: record.id, reason });
       else log("debug", `${action.do} operation failed; retrying`, { task: record.id, reason });
       return;

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { ContainerSpec } from "../../../model/service/spec.ts";
 import type { AssignmentItem, TaskItem } from "../../../model/task/assignment.ts";
@@ -102,8 +102,10 @@ test("creates no container while the engine is shutting down", async () => {
   const node = await run(createTask());
   node.engine.shutDown(0);
   await node.untilInterrupted();
+  const identifyRun = vi.spyOn(node.engine, "identifyRun");
   node.harness.leader.assign(createTask(), taskWith("t2", {}));
-  await until("several attempts", () => node.harness.warnings.some((text) => text.startsWith("create operation")));
+  await until("several attempts", () => identifyRun.mock.calls.length >= 10);
+  expect(node.harness.warnings.filter((text) => text.includes("keeps failing"))).toEqual([]);
   expect(node.engine.calls).not.toContain("create web.1.t2");
   node.engine.startAgain();
   await node.harness.untilState("t2", "running");
