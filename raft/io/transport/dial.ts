@@ -21,7 +21,11 @@ export function dial(peer: Peer): grpc.Client {
  * Connects the channel, and calls `onDone` when it is ready, closed or past the deadline. `Client.waitForReady` of
  * grpc-js would request another connection when the channel is closed, and that channel then reconnects forever.
  */
-export function waitUntilReady(channel: grpc.Channel, deadline: number, onDone: (error?: Error) => void): void {
+export function waitUntilReady(
+  channel: grpc.ChannelInterface,
+  deadline: number,
+  onDone: (error?: Error) => void,
+): void {
   const state = channel.getConnectivityState(false);
   if (state === grpc.connectivityState.READY || state === grpc.connectivityState.SHUTDOWN) {
     onDone(state === grpc.connectivityState.READY ? undefined : new Error("the connection was closed"));
