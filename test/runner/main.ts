@@ -9,7 +9,7 @@ import { fitToHost, isSelfContained, listAllParts, type Part, type Scope, select
 import { type Outcome, runSteps, type Step } from "./step.ts";
 import { exitWithSummary } from "./summary.ts";
 
-const usage = `npm test -- quick               runs the type checker, the linter and the fast unit tests
+const usage = `npm test -- quick [PATH...]     runs the type checker, the linter, the fast unit tests, and all unit tests in PATH
 npm test                        runs all static checks, the unit tests without clusters, and one real cluster
 npm test -- extended            runs the other parts that CI runs
 npm run test:long               runs the long parts, which takes hours

@@ -40,6 +40,17 @@ test.each(["no-such-test", ""])("rejects the argument '%s'", (arg) => {
   expect(() => select("lint", arg)).toThrow(`no part or test file matches "${arg}"`);
 });
 
+test.each(["ingress/", "ingress", "deploy/", "worker/"])("`quick %s` adds only unit tests", (path) => {
+  const added = getNames(select("quick", path)).filter((name) => !getNames(select("quick")).includes(name));
+  expect(added).toContain("unit:integration");
+  expect(getNames(select("unit"))).toEqual(expect.arrayContaining(added));
+});
+
+test("says how to select the tests of a source file, and a long test", () => {
+  expect(() => select("quick", "base/duration.ts")).toThrow("pass its directory");
+  expect(() => select("quick", "try-compose.long.ts")).toThrow('omit "quick"');
+});
+
 test("leaves out only the files and parts whose needs are unmet", () => {
   const files = ["ingress/io/routing.test.ts", "raft/io/raft-node.test.ts"];
   const [unit, lab] = select(...files, "e2e:cluster").map((part) => fitToHost(part, new Set(["root", "haproxy"])));

@@ -36,25 +36,28 @@ export function listAllParts({ main, extended, long }: Catalog): readonly Part[]
 
 /**
  * Returns the parts that the arguments select, reduced to the selected files. The name of a group, or of a part in the
- * scope, selects nothing else. Any other argument also selects every file whose path contains it.
+ * scope, selects nothing else. Any other argument also selects every file whose path contains it. Together with `quick`,
+ * it selects only unit tests, because one directory can have hours of long tests.
  */
 export function selectParts(catalog: Catalog, scope: Scope, args: readonly string[]): readonly Part[] {
   if (args.length === 0) return scope === "long" ? catalog.long : catalog.main;
   const all = listAllParts(catalog);
   const inScope = scope === "long" ? catalog.long : [...catalog.main, ...catalog.extended];
   // Some parts repeat files at a larger size or on other versions. A path selects only the first part with that file.
-  const candidates = [...inScope.filter(({ stage }) => stage !== "newest labs"), ...all];
+  const everyCandidate = [...inScope.filter(({ stage }) => stage !== "newest labs"), ...all];
+  const isQuick = args.includes("quick");
+  const candidates = isQuick ? (catalog.groups.get("unit") ?? []) : everyCandidate;
   const wholeParts = new Set<Part>();
   const partsByFile = new Map<string, Part>();
   for (const arg of args) {
-    const named = catalog.groups.get(arg) ?? all.filter(({ name }) => name === arg);
+    const named = catalog.groups.get(arg) ?? (isQuick ? inScope : all).filter(({ name }) => name === arg);
     for (const part of named) wholeParts.add(part);
     if (catalog.groups.has(arg) || named.some((part) => inScope.includes(part))) continue;
     const word = isAbsolute(arg) ? relative(root, arg) : normalize(arg);
     const matches = candidates.flatMap((part) =>
       part.files.filter((file) => file.includes(word)).map((file) => ({ file, part })),
     );
-    if (arg === "" || named.length + matches.length === 0) throw new Error(`no part or test file matches "${arg}"`);
+    if (arg === "" || named.length + matches.length === 0) throw new Error(describeMismatch(arg, isQuick));
     for (const { file, part } of matches) if (!partsByFile.has(file)) partsByFile.set(file, part);
   }
   return all.flatMap((part) => {
@@ -62,6 +65,12 @@ export function selectParts(catalog: Catalog, scope: Scope, args: readonly strin
     const files = part.files.filter((file) => partsByFile.get(file) === part);
     return files.length === 0 ? [] : [{ ...part, files }];
   });
+}
+
+function describeMismatch(arg: string, isQuick: boolean): string {
+  const problem = `no part or ${isQuick ? "unit test" : "test"} file matches "${arg}"`;
+  if (/(?<!\.(?:test|e2e|long))\.tsx?$/.test(arg)) return `${problem}. For a source file, pass its directory.`;
+  return isQuick ? `${problem}. To run end-to-end or long tests, omit "quick".` : problem;
 }
 
 /** Leaves out the files that have an unmet need, or the whole part if nothing remains. */
