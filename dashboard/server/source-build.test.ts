@@ -23,7 +23,8 @@ function readBuiltScripts(): string {
 /** Creates a fake repository whose UI is a single script. Like the real UI, the script imports from `model/`. */
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "skein-source-build-"));
-  symlinkSync(fileURLToPath(new URL("../../node_modules", import.meta.url)), join(root, "node_modules"));
+  mkdirSync(join(root, "node_modules"));
+  symlinkSync(fileURLToPath(new URL("../../node_modules/vite", import.meta.url)), join(root, "node_modules/vite"));
   write("package.json", '{ "type": "module" }');
   write("dashboard/ui/vite.config.ts", `export default { root: ${JSON.stringify(join(root, "dashboard/ui"))} };`);
   write("dashboard/ui/index.html", '<script type="module" src="./src/main.ts"></script>');
@@ -51,6 +52,11 @@ test("reports the compiler's error and keeps the previous build when the build f
   expect(readBuiltScripts()).toContain("first title");
   expect(readdirSync(join(root, "dist"))).toEqual(["skein"]);
   expect(isBuildOutdated(root)).toBe(true);
+});
+
+test("loads the configuration without writing to node_modules, which belongs to root after `sudo npm start`", async () => {
+  await buildFromSource(root, signal);
+  expect(readdirSync(join(root, "node_modules"))).not.toContain(".vite-temp");
 });
 
 test("never builds in an installed package, which has no sources", () => {

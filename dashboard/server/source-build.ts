@@ -49,6 +49,7 @@ export async function buildFromSource(root: string, signal: AbortSignal): Promis
     "build",
     "--config",
     join(root, viteConfig),
+    "--configLoader=native", // The default loader writes to node_modules, which can belong to root.
     "--outDir",
     temporaryDirectory,
     "--logLevel",

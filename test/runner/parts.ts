@@ -6,6 +6,9 @@ import type { Catalog, Part } from "./select.ts";
 import { root } from "./step.ts";
 import { type Project, unitFiles } from "./unit-files.ts";
 
+// Vite's default loader writes to node_modules, which belongs to root if the first command was run with sudo.
+const vitest = ["vitest", "run", "--configLoader=native"];
+
 const types = defineCheck("types", "TypeScript, strict, without the tests", ["tsc", "-p", "tsconfig.source.json"]);
 const lint = defineCheck("lint", "format and lint", ["biome", "check", "--error-on-warnings", "."]);
 const staticChecks = [
@@ -75,7 +78,7 @@ const otherVersions: Part = {
   name: "other-versions",
   what: "Debian 11's nftables and Debian unstable's Pebble",
   stage: "serial",
-  command: ["vitest", "run"],
+  command: vitest,
   files: ["overlay-net/io/mesh/zones.test.ts", "manager/features/ingress/acme/io/http-orders.test.ts"],
   needs: ["Debian mirror"],
   env: { OTHER_VERSIONS: "1" },
@@ -102,7 +105,7 @@ function defineCheck(name: string, what: string, command: readonly string[]): Pa
 }
 
 function defineUnit(name: string, what: string, projects: readonly Project[]): Part {
-  const command = ["vitest", "run", ...projects.map((project) => `--project=${project}`)];
+  const command = [...vitest, ...projects.map((project) => `--project=${project}`)];
   return {
     name,
     what,
@@ -114,7 +117,7 @@ function defineUnit(name: string, what: string, projects: readonly Project[]): P
 }
 
 function defineSoak(name: string, what: string, files: readonly string[]): Part {
-  return { name, what, stage: "serial", command: ["vitest", "run"], files, needs: [], env: { SOAK: "full" } };
+  return { name, what, stage: "serial", command: vitest, files, needs: [], env: { SOAK: "full" } };
 }
 
 /** The purpose is the first sentence of the file's comment if that starts with a verb, or else the first test title. */
@@ -125,7 +128,7 @@ function defineLongFile(file: string): Part {
     name: basename(file, ".long.ts"),
     what: purpose?.[1] ?? file,
     stage: "serial",
-    command: ["vitest", "run", "--config", "test/long.config.ts"],
+    command: [...vitest, "--config", "test/long.config.ts"],
     files: [file],
     needs: listNeeds(file),
   };

@@ -16,6 +16,7 @@ export async function buildUi(): Promise<string> {
   // Force production mode, because vitest would select React's larger and slower development build.
   await build({
     configFile,
+    configLoader: "native",
     mode: "production",
     define: { "process.env.NODE_ENV": '"production"' },
     oxc: { jsx: { development: false } },
