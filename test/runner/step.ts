@@ -55,22 +55,35 @@ async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
   const reason = await step.skipReason?.();
   if (reason !== undefined) return { step, kind: "not run", seconds: 0, note: reason, failures: [], files: [] };
   console.log(`\n── ${step.name}: ${step.what}`);
-  const { result: error, ...reports } = await collectReports((env) => runCommand(step, env, isOutputShared));
+  const output: string[] = [];
+  const printLine = (line: string): void => {
+    console.log(`${step.name} │ ${line}`);
+    if (line.trim() !== "") output.push(line);
+  };
+  const { result: error, ...reports } = await collectReports((env) =>
+    runCommand(step, env, isOutputShared ? printLine : undefined),
+  );
+  // A static check writes no report, and the output of the later steps would bury its errors.
+  const isUnexplained = error !== undefined && reports.failures.length === 0 && output.length > 0;
+  const failures = isUnexplained ? [{ title: step.name, details: output }] : reports.failures;
   const seconds = (performance.now() - started) / 1000;
-  return { step, kind: error === undefined ? "passed" : "failed", seconds, note: error ?? "", ...reports };
+  return { step, kind: error === undefined ? "passed" : "failed", seconds, note: error ?? "", ...reports, failures };
 }
 
-/** Resolves to the reason why the command failed, or to undefined if it succeeded. */
-function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean): Promise<string | undefined> {
+/**
+ * Resolves to the reason why the command failed, or to undefined if it succeeded. Without `onLine`, the command writes
+ * directly to the terminal.
+ */
+function runCommand(step: Step, env: NodeJS.ProcessEnv, onLine?: (line: string) => void): Promise<string | undefined> {
   const priority = step.isBackground === true ? ["nice", "-n", "5"] : [];
   const [program = "", ...args] = [...priority, ...step.command, ...(step.files ?? [])];
   const child = spawn(program, args, {
     cwd: root,
     env: { NODE_COMPILE_CACHE: compileCache, ...env, PATH: `${dockerCliDirectory}:${env["PATH"]}`, ...step.env },
-    stdio: isOutputShared ? ["ignore", "pipe", "pipe"] : "inherit",
+    stdio: onLine === undefined ? "inherit" : ["ignore", "pipe", "pipe"],
   });
   for (const input of [child.stdout, child.stderr]) {
-    if (input !== null) createInterface({ input }).on("line", (line) => console.log(`${step.name} │ ${line}`));
+    if (input !== null && onLine !== undefined) createInterface({ input }).on("line", onLine);
   }
   return new Promise((resolve) => {
     child.on("error", (error) => resolve(error.message));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Outcome } from "./step.ts";
+import { type Outcome, runSteps } from "./step.ts";
 import { summarize } from "./summary.ts";
 
 function outcome(name: string, fields: Partial<Outcome> = {}): Outcome {
@@ -29,6 +29,15 @@ test("fails in CI when a test or a step is skipped", () => {
   expect(text).toMatch(/── failures\nb.test.ts\n.*a.test.ts > needs root\n/s);
   expect(text).toContain("not run: needs Linux");
   expect(exitCode).toBe(1);
+});
+
+test("repeats the output of a failed static check, but not of a check that passed", async () => {
+  const steps = [
+    { name: "types", what: "", command: ["sh", "-c", "echo a.ts: wrong type; exit 1"] },
+    { name: "lint", what: "", command: ["echo", "no errors"] },
+  ];
+  const { text } = summarize(await runSteps(steps, 2), { isCi: false, seconds: 60 });
+  expect(text).toMatch(/── failures\ntypes\n +a.ts: wrong type$/);
 });
 
 test("lists test files from all steps, slowest first", () => {
