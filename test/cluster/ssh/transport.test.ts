@@ -179,10 +179,13 @@ describe("a context with several managers", () => {
 
   test("does not retry a write on a manager that does not support idempotency keys", async () => {
     const requests: unknown[] = [];
-    const older = await serveManager(({ url }, response) => void response.end(String(requests.push(url))), "");
+    const older = await serveManager(({ method, url }, response) => {
+      requests.push(`${method} ${url}`);
+      response.end("{}");
+    }, "");
     const { run } = await createContext(await serveManager(crashAfterWrite), older);
     const { exitCode, stderr } = await run("service", "create", "--no-resolve-image", "--detach", "busybox");
-    expect([exitCode, requests]).toEqual([1, []]);
+    expect([exitCode, requests]).toEqual([1, ["GET /version"]]);
     expect(stderr).toContain("check whether the command took effect");
   });
 
