@@ -15,7 +15,7 @@ export interface ClockJump {
 /** Oldest first. */
 type JumpHistory = { readonly clockJumps?: readonly ClockJump[] | undefined } | undefined;
 
-export const clockConfirmationMs = 24 * 3_600_000;
+const clockConfirmationMs = 24 * 3_600_000;
 
 /**
  * Returns the time at which an object may be deleted. Use it for every deadline that deletes something. `since` is the
