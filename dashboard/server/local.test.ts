@@ -86,6 +86,12 @@ test("rejects requests with an unexpected Host header", async () => {
   for (const path of ["/", "/api/services"]) expect((await sendRequest(path, headers)).status).toBe(421);
 });
 
+test("names its address to a browser that opens localhost", async () => {
+  const { status, text } = await sendRequest("/", { host: `localhost:${port}` });
+  expect(status).toBe(421);
+  expect(text).toContain(`http://127.0.0.1:${port}/`);
+});
+
 test("proxies requests unchanged, without the session token", async () => {
   const { text: session } = await open();
   apiRequests.length = 0;

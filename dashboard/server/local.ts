@@ -32,9 +32,11 @@ export async function openDashboard(options: DashboardOptions): Promise<Dashboar
   const port = await listen(server, listener);
   const host = `127.0.0.1:${port}`;
   const browserSession = new BrowserSession(host, generateSecret);
+  const plainText = { "content-type": "text/plain" };
+  const wrongHostMessage = `The dashboard accepts only the address http://${host}/. Open that address instead.\n`;
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { url = "/", method } = request;
-    if (!browserSession.hasExpectedHost(request)) response.writeHead(421).end();
+    if (!browserSession.hasExpectedHost(request)) response.writeHead(421, plainText).end(wrongHostMessage);
     else if (url.startsWith("/api/") && !browserSession.isAuthenticated(request)) response.writeHead(401).end();
     else if (url.startsWith("/api/")) proxyRequest(request, response, api);
     else if (url === "/open" && method === "POST") redeemTicket(request, response, browserSession);

@@ -25,7 +25,7 @@ export function SignInPage(): ReactNode {
       {isLocal ? (
         <p>
           A dashboard link works only in the first browser that opens it. Run <code>skein dashboard</code> to get a new
-          link.
+          link. In the demo lab, run <code>npm run lab -- links</code> instead.
         </p>
       ) : (
         <form className="fields" onSubmit={(event) => void submit(event)}>
