@@ -25,7 +25,7 @@ export interface ServiceProgress {
   readonly desired: number;
 }
 
-/** Deploys the example stack. Does not change services that are already deployed. */
+/** Deploys the example stack. Services that still match its compose files are not changed. */
 export async function deployStack(manager: HostPlan): Promise<void> {
   const files = ["compose.yml", "https.yml"].flatMap((name) => ["-c", `${exampleDirectory}/${name}`]);
   await skein(manager, ["stack", "deploy", ...files, stack]);

@@ -17,6 +17,10 @@ In that shell:
   lab kill w1                    Simulate a node failure. \`lab start w1\` powers the node on again
   lab links                      Get a new dashboard link
 
+The nodes have no internet access. To run another image, export it with \`docker save\`, and load it:
+  ${compose} cp image.tar lab:/tmp/
+  ${compose} exec lab lab load /tmp/image.tar
+
 Press Ctrl-C to stop the cluster. To remove it with its data and its image:
   ${compose} down --volumes --rmi local
 `;

@@ -63,6 +63,7 @@ describe("the quick start", () => {
     expect(again.code).toBe(0);
     for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
     expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
+    expect(again.stdout).toContain("no internet access");
     expect((await runningContainers()).map(({ id }) => id).sort()).toEqual(before);
     const links = parseLinks(again.stdout);
     expect([links.example.href, links.dashboard.origin]).toEqual([example.href, dashboard.origin]);
