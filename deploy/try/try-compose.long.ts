@@ -133,6 +133,17 @@ describe("with this machine's cgroup version and the default ports", () => {
     ]);
   });
 
+  test("loads the user's own image with the printed commands", async () => {
+    const archive = `${workDirectory}/own.tar`;
+    const save = 'tar -cT /dev/null | docker import - own:1; docker save -o "$0" own:1; docker rmi own:1';
+    await runOnComputer("sh", "-ec", save, archive);
+    await compose("cp", archive, "lab:/tmp/");
+    await runInContainer("lab load /tmp/own.tar");
+    expect(await runInContainer("docker -H unix:///run/skein-lab/container/w2/docker.sock images -q own:1")).not.toBe(
+      "",
+    );
+  });
+
   test("has the docker, skein and lab commands, and keeps both links working while m1 is off", async () => {
     expect((await runInContainer("docker node ls")).match(/Ready/g)).toHaveLength(5);
     expect(await runInContainer("skein service ps counter_web")).toContain("counter_web.3");
