@@ -10,7 +10,7 @@ export interface LocalReport extends TaskReport {
   readonly restartedAt?: readonly Instant[];
   /** Set on an interrupted task until its container has been started again. */
   readonly awaitsResume?: true;
-  /** Set together with `awaitsResume` if the task has exited by itself on a full disk. */
+  /** Set together with `awaitsResume` if the task has exited on a full disk. */
   readonly exitDelayMs?: number;
 }
 
