@@ -24,3 +24,8 @@ export function describeFullDisk(node: Node): string | undefined {
   const directories = getExhaustedDirectories(node);
   return directories.length === 0 ? undefined : `no space or inodes left in ${directories.join(" and ")}`;
 }
+
+/** Docker Engine reports a full disk only in the text of an error. */
+export function isDiskFullError(message: string): boolean {
+  return /no space left on device|disk quota exceeded/i.test(message);
+}

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
+import { isDiskFullError } from "../node/full-disk.ts";
 import type { TaskRun } from "../run/run.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
@@ -318,8 +319,13 @@ export function holdsAddresses(task: Task): boolean {
 }
 
 /** Whether the task's creation used an attempt of the restart policy. Only restarts set `startAfter`. */
-export function isAttempt({ startAfter, replacesLost }: Task): boolean {
-  return startAfter !== undefined && replacesLost !== true;
+export function isAttempt(task: Task): boolean {
+  return task.startAfter !== undefined && task.replacesLost !== true && !failedOnFullDisk(task);
+}
+
+/** Such a failure is the host's fault, so it must not use up the attempts of the application. */
+export function failedOnFullDisk(task: Task): boolean {
+  return isTerminal(task) && isDiskFullError(task.status.error ?? "");
 }
 
 export function isUnplacedReplacement(task: Task): boolean {

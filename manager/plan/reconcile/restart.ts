@@ -2,7 +2,7 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, omit } from "../../../base/collections.ts";
 import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { isAssigned, isAttempt, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { failedOnFullDisk, isAssigned, isAttempt, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
@@ -144,7 +144,7 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   const { Condition = "any", MaxAttempts = 0, Window = 0 } = task.spec.RestartPolicy ?? {};
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
-  if (MaxAttempts === 0 || task.status.isInterrupted === true) return true;
+  if (MaxAttempts === 0 || task.status.isInterrupted === true || failedOnFullDisk(task)) return true;
   // Count only the attempts since the last task that had a different spec. Older tasks may have the current spec
   // version too, because a rollback restores an earlier version.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);

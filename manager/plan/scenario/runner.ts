@@ -106,6 +106,7 @@ export class ScenarioRunner {
     work: (...nodes) => this.#work(nodes),
     report: (...pairs) => this.#report(pairs),
     unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
+    nospace: (alias = "") => this.#report([`${alias}=rejected`], "mkdir /var/lib/docker/x: no space left on device"),
     leader: () => this.#show(this.world.changeLeader()),
     wait: (ms = "0") => this.#wait(Number(ms)),
     away: (ms = "0") => this.#advanceWithoutLeader(Number(ms)),

@@ -9,6 +9,7 @@ import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getEngineImageName, isEngineImageName } from "../../../model/image/engine-name.ts";
 import { pullLabel } from "../../../model/labels/service.ts";
+import { isDiskFullError } from "../../../model/node/full-disk.ts";
 import { getCredentialsHint, getRegistry } from "../../../model/service/registry-auth.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -88,8 +89,6 @@ const stallTimeoutRangeMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 const maxRecordedTagChecks = 1_000;
 /** The delay before retrying a cached image whose nodes are unreachable but not yet marked as down. */
 const cacheRetryMs = 5_000;
-/** The engine reports ENOSPC and EDQUOT only as text. */
-const diskFullPattern = /no space left on device|disk quota exceeded/i;
 
 /**
  * Ensures that task images are present on this node. An image tag is pulled once for each version of a service. If that
@@ -158,7 +157,7 @@ export class ImageManager {
     try {
       return await pull();
     } catch (error) {
-      if (signal.aborted || !diskFullPattern.test(getErrorMessage(error))) throw error;
+      if (signal.aborted || !isDiskFullError(getErrorMessage(error))) throw error;
       await abortable(this.#removeUnusedImages(), signal);
       if (imagesBefore.every((id) => this.pulled.has(id))) throw error;
       return await pull();
@@ -230,7 +229,7 @@ export class ImageManager {
         }
         if (!(error instanceof PullTimeoutError)) {
           // The cache would have the image even if the registry is unavailable, so a full disk is the cause to fix.
-          const cause = diskFullPattern.test(cacheFailure) ? new Error(cacheFailure) : error;
+          const cause = isDiskFullError(cacheFailure) ? new Error(cacheFailure) : error;
           throw new EngineError("refused", describeMissingImage(task, cause), error);
         }
         stallCount += 1;
