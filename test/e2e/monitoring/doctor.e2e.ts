@@ -18,14 +18,23 @@ async function sh(host: string, line: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
 }
 
-async function report(...args: readonly string[]): Promise<DoctorReport> {
+async function runDoctor(...args: readonly string[]): Promise<DoctorReport> {
   const { code, stdout, stderr } = await lab.exec("m2", ["skein", "doctor", "--format", "json", ...args]);
   expect(stderr).toBe("");
   const found = JSON.parse(stdout) as DoctorReport;
   expect(code).toBe(found.Findings.some(({ Severity }) => Severity === "error") ? 2 : 0);
+  return found;
+}
+
+/** The lab has two managers, so that it can test the traffic between managers with only three nodes. */
+const isAboutTwoManagers = ({ Cause }): boolean => Cause.startsWith("with two managers");
+
+async function report(...args: readonly string[]): Promise<DoctorReport> {
+  const found = await runDoctor(...args);
   // Ignore findings about the kernel's neighbor (ARP) tables. The lab shares them with the real host, so the test
   // cannot control their limits.
-  return { ...found, Findings: found.Findings.filter(({ Check }) => Check !== "neighbour-table") };
+  const Findings = found.Findings.filter((item) => item.Check !== "neighbour-table" && !isAboutTwoManagers(item));
+  return { ...found, Findings };
 }
 
 async function expectFindings(wanted: readonly (string | RegExp)[], ...args: readonly string[]): Promise<void> {
@@ -72,6 +81,13 @@ test("passes on a healthy swarm and leaves nothing behind", async () => {
     expect(untested(found)).toEqual(["encryption-port", "restic", "public-address"]);
   }
   expect(await sh("w1", "ip link; ip route; nft list tables; cat /proc/mounts")).not.toMatch(/[-/g]doctor\b/);
+});
+
+test("warns about two managers", async () => {
+  expect((await runDoctor()).Findings.filter(isAboutTwoManagers)).toMatchObject([
+    { Node: "m1", Severity: "warning" },
+    { Node: "m2", Severity: "warning" },
+  ]);
 });
 
 test("reports each blocked port, the blocked direction, and the firewall that blocks it", async () => {
