@@ -39,6 +39,11 @@ export const excludedCommands: readonly Exclusion[] = [
     coveredBy: "test/e2e/machines/three-commands.long.ts",
   },
   { matches: /^export PATH="\$PWD\/bin:/, reason: "needs a clone", coveredBy: "test/docs/getting-started.long.ts" },
+  {
+    matches: /^skein swarm reconnect --advertise-addr /,
+    reason: "needs a host whose address has changed",
+    coveredBy: "test/cluster/recovery/new-address.test.ts",
+  },
   { matches: /^ethtool /, reason: "changes a hardware network interface, which test hosts do not have" },
   {
     matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,
