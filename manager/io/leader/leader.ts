@@ -420,7 +420,7 @@ export class Leader implements ManagerBackend {
       logs: (request, signal) => this.logs(request, signal),
       self,
       view: () => store.state,
-      clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), sleep: wait },
+      clock: { now: () => this.now(), monotonic: () => clock.monotonic(), sleep: wait },
       hasUnrecordedClockChange: () => this.loop.hasUnrecordedClockChange(),
       getPlanningTime: () => this.loop.now(),
       random,

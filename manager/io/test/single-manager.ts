@@ -75,7 +75,10 @@ export interface SingleManager {
   close(): Promise<void>;
 }
 
-export async function startManager(log: ManagerOptions["log"] = () => undefined): Promise<SingleManager> {
+export async function startManager(
+  log: ManagerOptions["log"] = () => undefined,
+  clock: ManagerOptions["clock"] = realClock,
+): Promise<SingleManager> {
   const { freePort } = await import("../../../test/cluster/harness/cluster.ts");
   const directory = mkdtempSync(join(tmpdir(), "skein-manager-"));
   const address = `127.0.0.1:${await freePort()}`;
@@ -92,7 +95,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     quorumAlertPath: join(directory, "quorum-alert.json"),
     bootstrap: true,
     trust: new Trust(createCredentials("m1", "manager")),
-    clock: realClock,
+    clock,
     random: realRandom,
     log,
     handle: () => Promise.reject(new Error("this test manager does not handle forwarded requests")),
