@@ -38,6 +38,16 @@ export function mayShareData({ localRestart: { blockedBy } = {}, spec }: TaskIte
   return blockedBy === "externalData" || Mounts.some((mount) => classifyMount(mount) === "external-data");
 }
 
+const minResumedRunMs = 10_000;
+
+/**
+ * A failure this soon after a resume counts as part of the interruption. Its usual cause is a PID or lock file that the
+ * stopped process has left in the container, so a new container works.
+ */
+export function hasJustResumed(resumedAt: MonotonicTime | undefined, now: MonotonicTime): boolean {
+  return resumedAt !== undefined && now < resumedAt + minResumedRunMs;
+}
+
 /** The worker's last run of a resumed container's health check. */
 export interface HealthProbe {
   readonly at: MonotonicTime;

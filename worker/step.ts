@@ -11,7 +11,7 @@ import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
-import { decideResume, getProbeTime, type HealthProbe, interruptedError } from "./interruption.ts";
+import { decideResume, getProbeTime, type HealthProbe, hasJustResumed, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 import { getRouteReadiness, listCheckedPorts, type PortCheck, type RouteReadiness } from "./route-readiness.ts";
@@ -36,6 +36,8 @@ export interface TaskContext {
   readonly listens?: boolean;
   /** The time when this process first knew that the container had started and passed its health check. */
   readonly startedAt?: MonotonicTime;
+  /** When this worker started the container again after an interruption. */
+  readonly resumedAt?: MonotonicTime;
   readonly portCheck?: PortCheck;
   /**
    * True if a volume's options are changing, and the container must wait for the previous task to release that volume.
@@ -262,7 +264,7 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
     return stepCreate(context, now);
   if (container === undefined) return reportMissingContainer(context);
   if (container.state === "created") return context.path.ready ? { do: "start" } : waitForDataPlane(context, now);
-  if (container.state === "exited") return reportExit(context, container);
+  if (container.state === "exited") return reportExit(context, container, now);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting" && context.healthProbe?.hasPassed !== true) {
     const until = context.report?.isInterrupted ? getProbeTime(context.reportedAt, context.healthProbe) : never;
@@ -294,7 +296,7 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
 function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
-  if (container.state !== "running") return resumeOnFullDisk(context, item, now) ?? reportExit(context, container);
+  if (container.state !== "running") return resumeOnFullDisk(context, item, now) ?? reportExit(context, container, now);
   // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
@@ -395,7 +397,11 @@ function waitForDataPlane(context: TaskContext, now: MonotonicTime): Step {
   return { do: "report", report: buildFailureReport(context, `the data plane on this node is not ready: ${error}`) };
 }
 
-function reportExit(context: TaskContext, container: ContainerStatus): Step {
+function reportExit(context: TaskContext, container: ContainerStatus, now: MonotonicTime): Step {
+  if (container.exitCode !== 0 && context.stop === undefined && hasJustResumed(context.resumedAt, now)) {
+    const cause = `it exited with code ${container.exitCode} when it was started again`;
+    return { do: "report", report: buildInterruptionReport(context, cause) };
+  }
   const cause = getExitCause(context, container);
   if (container.exitCode === 0 && cause === "")
     return reportStatus(context, { state: "complete", message: "finished" });

@@ -413,6 +413,7 @@ export class Executor {
     else log("info", "starting an interrupted task again", details);
     record.markRestarted();
     await this.#start(record, signal);
+    if (!hasExited) record.update({ resumedAt: clock.monotonic() });
     this.report({
       ...buildRestartReport(this.#buildContext(record)),
       ...(hasExited && { restartedAt: addRestart(task, report, clock.now()) }),

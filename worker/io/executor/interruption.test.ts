@@ -58,6 +58,21 @@ test.each([0, 143, 255])("starts the same container after the engine has stopped
   await node.harness.untilState("t1", "complete");
 });
 
+test.each([
+  ["asks for a new container without an attempt if the resumed container fails at once", 0, true],
+  ["reports an ordinary failure if the resumed container fails later", 10_000, undefined],
+])("%s", async (_, ranMs, isInterrupted) => {
+  const node = await run(createTask());
+  // Stop the monotonic clock at the resume, so that the result does not depend on the speed of the host.
+  const monotonic = vi.spyOn(node.harness.clock, "monotonic").mockReturnValue(node.harness.clock.monotonic());
+  node.restartEngine();
+  await node.untilResumed();
+  monotonic.mockReturnValue(node.harness.clock.monotonic() + ranMs);
+  node.engine.exit(name, 1);
+  await node.harness.untilState("t1", "failed");
+  expect(node.getReport()?.isInterrupted).toBe(isInterrupted);
+});
+
 test("writes the secrets again after a reboot that skeind did not observe", async () => {
   const File = { Name: "key", UID: `${process.getuid?.()}`, GID: `${process.getgid?.()}`, Mode: 0o400 };
   const task = createTask({ Secrets: [{ SecretID: "s1", SecretName: "key", File }] });

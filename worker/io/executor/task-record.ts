@@ -99,7 +99,15 @@ export class TaskRecord {
 
   /** Discards the state of the container's previous run. */
   markRestarted(): void {
-    this.context = omit(this.context, ["stop", "listens", "startedAt", "portCheck", "wasInterrupted", "healthProbe"]);
+    this.context = omit(this.context, [
+      "stop",
+      "listens",
+      "startedAt",
+      "resumedAt",
+      "portCheck",
+      "wasInterrupted",
+      "healthProbe",
+    ]);
     this.restartRefusal = undefined;
   }
 
