@@ -76,6 +76,19 @@ describe("one node", () => {
   test("has all attempts left for a crash", async () => {
     await quit("db", 1);
     await untilStates("db", "Running", "Failed");
+    // A crash right after a resume needs no attempt, so only the second crash proves that attempts are left.
+    await quit("db", 1);
+    await untilStates("db", "Running", "Failed", "Failed");
+  });
+
+  test("replaces a container that refuses to start because of its stale PID file, without using an attempt", async () => {
+    await create("pid", "--restart-max-attempts 1", `[ ! -e /pid ] || exit 1; touch /pid; ${serve}`);
+    await untilStates("pid", "Running");
+    for (const failed of [["Failed"], ["Failed", "Failed"]]) {
+      await stopEngine("m1");
+      await lab.start("m1");
+      await untilStates("pid", "Running", ...failed);
+    }
   });
 
   test("does not start a task that exited or was stopped just before a reboot", async () => {
