@@ -71,6 +71,8 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/e2e/upgrade/old-versions.long.ts": ["age"],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
+  "worker/features/moves/target.test.ts": ["rsync"],
+  "worker/features/standby/snapshot.test.ts": ["rsync"],
 };
 
 export function listNeeds(file: string): readonly Need[] {

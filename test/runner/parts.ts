@@ -22,7 +22,7 @@ const staticChecks = [
 
 const filesByProject = unitFiles();
 const unitQuick = defineUnit("unit:quick", "pure code, scenarios, the API, code conventions", ["sync", "component"]);
-const unitWorkflows = defineUnit("unit:workflows", "the CLI, the worker's features, and tests with fake timers", [
+const unitWorkflows = defineUnit("unit:workflows", "the CLI, the image store, and tests with fake timers", [
   "workflow",
   "isolated",
 ]);

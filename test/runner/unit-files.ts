@@ -7,7 +7,7 @@ import { root } from "./step.ts";
  * - `sync` files test pure code.
  * - `simulation` files replay many random histories or variants on a virtual clock, and keep a core busy.
  * - `component` files are asynchronous, and test one part against fakes.
- * - `workflow` files are the slower component tests: whole commands, and volumes and images on the real disk.
+ * - `workflow` files are the slower component tests: whole commands, and images on the real disk.
  * - `integration` files start clusters, processes or a browser, or use the kernel.
  * - `isolated` and `isolated-integration` files depend on the state of their process, so each gets its own process.
  * - `mocked` files replace modules, which needs Vite's module runner.
@@ -31,7 +31,7 @@ const simulation =
   /^(test\/model|raft\/test\/sim)\/|\/(scenario\/variants|manager-validation|kill-matrix|held-update)\.test\.ts$/;
 const workflow = /^(cli|worker\/features)\//;
 const integration =
-  /^(daemon|node|deploy|raft|test\/(?!runner\/)[^/]+|cli\/ssh|worker\/features\/backups)\/|(^|\/)io\/|docker-|ui\/test\/usage/;
+  /^(daemon|node|deploy|raft|test\/(?!runner\/)[^/]+|cli\/ssh|worker\/features\/(backups|moves|standby))\/|(^|\/)io\/|docker-|ui\/test\/usage/;
 
 const asynchronousCode = /\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/;
 
