@@ -12,4 +12,5 @@ with pool.begin() as db:
         record = text("insert into migrations values (:name) on conflict do nothing")
         if db.execute(record, {"name": file.name}).rowcount == 1:
             print(f"applying {file.name}")
-            db.execute(text(file.read_text()))
+            # The driver runs the file as it is. text() would take ":name" for a parameter, even in a string.
+            db.connection.cursor().execute(file.read_text())
