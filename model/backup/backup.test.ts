@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { serviceSpec } from "../../manager/plan/scenario/spec.ts";
+import { getTimeIfClockWasBehind } from "../cluster/clock-jump.ts";
 import { parseBackupPolicy } from "../labels/features/backups.ts";
 import { applyTargetRequest, parseJobReport, parseSnapshotList } from "../parse/backup/messages.ts";
 import type { TargetRequest } from "./api.ts";
@@ -118,6 +119,23 @@ describe("snapshots", () => {
     expect(backups.map(({ id }) => id)).toEqual(["future", "new", "old", "foreign"]);
     expect(findNewestBackup(backups, 1, now)?.id).toBe("new");
     expect(snapshots.flatMap(({ tags }) => tags).join("")).not.toContain(",");
+  });
+
+  test("keeps a backup that was made while the clock was behind for as long as its real age requires", () => {
+    const day = 86_400_000;
+    const cluster = { clockJumps: [{ at: now - 20 * day, byMs: 700 * day }] };
+    const dated = (id: string, daysAgo: number) => pair(id, now - daysAgo * day);
+    const options = {
+      clusterId: "c",
+      service: "db",
+      keep: parseRetention("2d", ""),
+      inUse: new Set<string>(),
+      getAlternativeTime: (time: number) => getTimeIfClockWasBehind(cluster, time),
+      now,
+    };
+    const all = [...dated("oldest", 23), ...dated("before", 22), ...dated("wrong", 720), ...dated("after", 19)];
+    expect(selectExpiredSnapshots(all, options)).toEqual(["oldest/x", "oldest/y"]);
+    expect(selectExpiredSnapshots([...all, ...dated("later", 18)], options)).toContain("wrong/x");
   });
 
   test("removes expired and incomplete backups, but keeps the backups of other clusters", () => {

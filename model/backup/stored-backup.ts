@@ -164,6 +164,8 @@ interface PruneOptions {
   readonly inUse: ReadonlySet<string>;
   /** Also removes the backups that `isProtected` would keep. */
   readonly includesRecent?: boolean;
+  /** Another possible reading of a backup's time. A backup expires only if it has expired by both readings. */
+  readonly getAlternativeTime?: (time: Instant) => Instant;
   readonly now: Instant;
 }
 
@@ -172,18 +174,14 @@ interface PruneOptions {
  * always kept. Otherwise, the backups of a new, empty cluster could cause the previous cluster's backups to be deleted.
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
-  const { clusterId, service, keep, inUse, includesRecent = false, now } = options;
+  const { clusterId, service, inUse, getAlternativeTime } = options;
   const serviceSnapshots = snapshots.filter(
     (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
   );
   const backups = findBackups(serviceSnapshots, service);
-  const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
-  const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
-    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
-    return slotBackups.filter(
-      (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),
-    );
-  });
+  const alternatives = backups.map((backup) => ({ ...backup, time: getAlternativeTime?.(backup.time) ?? backup.time }));
+  const expiredAlternatives = new Set(selectExpiredBackups(alternatives, options).map(({ id }) => id));
+  const expiredBackups = selectExpiredBackups(backups, options).filter(({ id }) => expiredAlternatives.has(id));
   const completeIds = new Set(backups.map(({ id }) => id));
   const uncommittedIds = serviceSnapshots.flatMap((snapshot) =>
     isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? []),
@@ -198,6 +196,17 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
       return id !== undefined && !inUse.has(id) && (removedIds.has(id) || !isCommitted(snapshot));
     })
     .map(({ id }) => id);
+}
+
+function selectExpiredBackups(backups: readonly StoredBackup[], options: PruneOptions): readonly StoredBackup[] {
+  const { keep, includesRecent = false, now } = options;
+  const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
+  return [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
+    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
+    return slotBackups.filter(
+      (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),
+    );
+  });
 }
 
 /**

@@ -35,3 +35,14 @@ export function getConfirmedTime(cluster: JumpHistory, now: Instant): Instant {
   for (const { at, byMs } of cluster?.clockJumps?.toReversed() ?? []) if (time - at < clockConfirmationMs) time -= byMs;
   return time;
 }
+
+/**
+ * Returns the time that `time` stands for if the clock was behind before each later jump. That is only one of two
+ * possible readings, because the host may also have been off. Short jumps are usually reboots, and are ignored.
+ */
+export function getTimeIfClockWasBehind(cluster: JumpHistory, time: Instant): Instant {
+  let corrected = time;
+  for (const { at, byMs } of cluster?.clockJumps ?? [])
+    if (byMs > clockConfirmationMs && corrected <= at - byMs) corrected += byMs;
+  return corrected;
+}

@@ -119,6 +119,19 @@ export function describeNewerBackup(
   ];
 }
 
+/** Returns a warning if the default skipped a backup because of its date, since that backup may be the newest. */
+export function describeSkippedBackup(
+  { backups }: BackupListing,
+  selected: StoredBackup,
+  now: Instant,
+): readonly string[] {
+  const skipped = backups.find(({ slot, time }) => slot === selected.slot && isInFuture(time, now));
+  if (skipped === undefined || isInFuture(selected.time, now)) return [];
+  return [
+    `backup ${skipped.id} may be newer, but was skipped because it is dated ${new Date(skipped.time).toISOString()}, which is in the future: check the clock, or add "--backup ${skipped.id}" to use that backup`,
+  ];
+}
+
 /**
  * Returns the backups that a service with this name has made. The service need not exist. Throws NOT_FOUND if there is
  * no such backup, or if the caller may not read it. The error is the same in both cases.

@@ -43,6 +43,7 @@ import {
   type BackupListing,
   describeMissingBackup,
   describeNewerBackup,
+  describeSkippedBackup,
   hasService,
   listBackupRuns,
   listHolders,
@@ -128,7 +129,9 @@ export async function handleRestore(
   const Warnings = [
     ...result.warnings,
     ...describeRisks(manager, replica, backup),
-    ...(request.Backup === undefined ? describeNewerBackup(listing, backup, now) : []),
+    ...(request.Backup === undefined
+      ? [...describeNewerBackup(listing, backup, now), ...describeSkippedBackup(listing, backup, now)]
+      : []),
     ...describeFailedVerification(view, replica, backup, listing.backups),
     ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover"

@@ -6,7 +6,7 @@ import { isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
 import { parseRetention, type Retention } from "../../../../model/backup/retention.ts";
 import { type BackupRun, getRunSubject, getScheduleId, type RunSubject } from "../../../../model/backup/run.ts";
 import { selectExpiredSnapshots } from "../../../../model/backup/stored-backup.ts";
-import { getConfirmedTime } from "../../../../model/cluster/clock-jump.ts";
+import { getConfirmedTime, getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
@@ -157,6 +157,7 @@ export function listExpiredSnapshots(
       ...listVerifiedBackupsToKeep(view, run),
     ]),
     includesRecent: run.includesRecent === true,
+    ...(run.includesRecent !== true && { getAlternativeTime: (time) => getTimeIfClockWasBehind(view.cluster(), time) }),
     // Backups from after an unconfirmed clock jump then lie in the future, so they displace no other backup.
     now: run.includesRecent === true ? now : getConfirmedTime(view.cluster(), now),
   });
