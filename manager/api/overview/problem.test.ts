@@ -150,3 +150,11 @@ test("does not let a node's hostname inject text into the suggested command", ()
   const problems = found((manager) => manager.put("node", sample.node("n1", "w1; echo hello", { status })));
   expect(problems).toMatchObject([{ command: "skein node ps n1" }]);
 });
+
+test("advises a restart of the engine if that is why a node is down", () => {
+  const status = { state: "down", message: "the node cannot run tasks: the engine is unavailable", address: "" };
+  const problems = found((manager) => manager.put("node", sample.node("n1", "w1", { status })));
+  expect(problems).toMatchObject([
+    { cause: expect.stringMatching(/On w1, run:$/), command: "systemctl restart docker" },
+  ]);
+});

@@ -83,15 +83,16 @@ function checkNode(node: Node): readonly Problem[] {
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "the node is not sending heartbeats" : status.message;
   const since = status.downSince ?? meta.updatedAt;
+  const lacksEngine = /^the node cannot run tasks: .*\bengine\b/i.test(status.message);
   return [
     {
       id: `node-down/${node.id}`,
       level: "error",
       about,
       title: `Node ${name} is ${status.message.startsWith("this manager is locked") ? "locked" : status.state}`,
-      cause,
+      cause: lacksEngine ? `${cause}. On ${name}, run:` : cause,
       since,
-      command: `skein node ps ${chooseNodeArgument(node.id, name, [])}`,
+      command: lacksEngine ? "systemctl restart docker" : `skein node ps ${chooseNodeArgument(node.id, name, [])}`,
     },
   ];
 }

@@ -7,8 +7,8 @@ export type AlertMessage =
   | { readonly kind: "notice"; readonly notice: Notice }
   /** `output` has the last lines of the failed task, if the webhook may receive them. */
   | { readonly kind: "begins"; readonly problem: Problem; readonly output?: readonly string[] }
-  /** `now` is the time at which the problem ended. */
-  | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now: number };
+  /** `now` is the time at which the problem ended. It is absent if a clock jump has made the duration unknown. */
+  | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now?: number };
 
 export interface WebhookRequest {
   /** Defaults to POST. */
@@ -54,8 +54,10 @@ function formatLines(message: AlertMessage): readonly string[] {
       return [message.notice.title, message.notice.details];
     case "begins":
       return [message.problem.title, message.problem.cause, message.problem.command, ...(message.output ?? [])];
-    case "ends":
-      return [`Resolved after ${formatMinutes(message.now - message.problem.since)}: ${message.problem.title}`];
+    case "ends": {
+      const { now, problem } = message;
+      return [`Resolved${now === undefined ? "" : ` after ${formatMinutes(now - problem.since)}`}: ${problem.title}`];
+    }
   }
 }
 

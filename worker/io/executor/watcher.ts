@@ -142,7 +142,8 @@ export class ContainerWatcher {
       });
     // Do not report the engine as unavailable on the first failure, even if its last response was long ago. The host
     // may simply have been suspended in the meantime.
-    else if (clock.monotonic() - this.#lastResponseAt >= engineDownTimeoutMs) target.onLost(reason);
+    else if (clock.monotonic() - this.#lastResponseAt >= engineDownTimeoutMs)
+      target.onLost(`Docker Engine is unavailable: ${reason}`);
   }
 
   async #pingPeriodically(signal: AbortSignal): Promise<void> {

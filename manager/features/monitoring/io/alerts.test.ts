@@ -195,6 +195,12 @@ describe("an open alert", () => {
     expect(await show([], 10)).toEqual(["Resolved after 1 min: degraded"]);
   });
 
+  test("is resolved without a duration after the clock was corrected", async () => {
+    clockError = 730 * 86_400_000;
+    manager.put("cluster", { ...sample.cluster(), clockJumps: [{ at: now + clockError, byMs: clockError }] });
+    expect(await show([], 40)).toEqual(["Resolved: degraded"]);
+  });
+
   test.each([-1, 1])("keeps its delays when the wall clock jumps by %i years", async (years) => {
     await show([outage], 10);
     clockError = years * 365 * 86_400_000;

@@ -4,6 +4,7 @@ import { getErrorMessage } from "../../../../base/error.ts";
 import type { AlertId } from "../../../../base/id.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import { type Alert, listAlertReceivers, type NotifiedProblem } from "../../../../model/cluster/alert.ts";
+import { getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isAwaitingTasks } from "../../../api/overview/task-problem.ts";
@@ -95,7 +96,8 @@ export class AlertNotifier implements Job {
       for (const problem of alert.told) {
         const endedAt = this.#history.getEnd(problem);
         if (endedAt === undefined) continue;
-        await send({ kind: "ends", problem, now: endedAt });
+        const isDurationKnown = getTimeIfClockWasBehind(this.#port.view().cluster(), problem.since) === problem.since;
+        await send({ kind: "ends", problem, ...(isDurationKnown && { now: endedAt }) });
         notifiedIds = notifiedIds.filter(({ id }) => id !== problem.id);
       }
       this.#backoffs.delete(alert.id);

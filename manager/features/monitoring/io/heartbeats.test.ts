@@ -83,3 +83,17 @@ test("rejects a URL with both purposes", () => {
     "already receives heartbeats",
   );
 });
+
+test("continues on a full disk, except while the disk keeps a replica from starting", async () => {
+  const { runner, post, elect } = setUp();
+  const { clock } = elect();
+  const countRequests = async (...lines: string[]): Promise<number> => {
+    for (const line of lines) runner.run(line);
+    post.mockClear();
+    await clock.advance(60_000);
+    return post.mock.calls.length;
+  };
+  expect(await countRequests("describe m1 full=/var/lib/docker", "create app replicas=1")).toBeGreaterThan(0);
+  expect(await countRequests("nospace app.1a")).toBe(0);
+  expect(await countRequests("wait 5000", "work")).toBeGreaterThan(0);
+});

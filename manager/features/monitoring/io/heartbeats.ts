@@ -24,7 +24,7 @@ export function createHeartbeatController(port: HeartbeatPort): Controller {
   });
   return {
     name: "heartbeats",
-    watches: ({ table }) => table === "alert" || table === "cluster" || table === "node",
+    watches: ({ table }) => table === "alert" || table === "cluster" || table === "node" || table === "task",
     plan: ({ view }) => {
       const alerts = [...view.alerts()].filter(isHeartbeat);
       const isDue = alerts.length > 0 && findHeartbeatObstacle(view, port.self) === undefined;
