@@ -66,7 +66,7 @@ test("checks all containers after an engine restart", async () => {
 test("reports a hanging engine as unavailable, even though its event stream stays open", async () => {
   engine.hangs = true;
   expect(await pass(19)).toEqual([]);
-  expect(await pass(3)).toEqual(["lost: the engine is unavailable"]);
+  expect(await pass(3)).toEqual([expect.stringMatching(/^lost: Docker Engine is unavailable: /)]);
   engine.hangs = false;
   expect(await pass(2)).toEqual(["synced"]);
 });
