@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { loadCompose } from "../client/compose/load/loader.ts";
 import { toSkeinLabels } from "../client/compose/schema/skein-keys.ts";
 import { getRouteLabel, routeKeys } from "../model/http/route.ts";
+import { checkLabels } from "../model/labels/checks.ts";
 
 /* Checks that docs/reference/labels.md lists exactly the labels that the code uses. */
 
@@ -57,5 +58,5 @@ function findLabelsInCode(): readonly string[] {
     [...source.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),
   );
   const routeLabels = routeKeys.map((key) => getRouteLabel("", key));
-  return [...new Set([...labels, ...routeLabels])].filter((label) => label !== "skein.sock").sort();
+  return [...new Set([...labels, ...routeLabels, ...checkLabels])].filter((label) => label !== "skein.sock").sort();
 }

@@ -19,3 +19,13 @@ export function parseShellWords(text: string): readonly string[] | undefined {
   }
   return word === undefined ? args : [...args, word];
 }
+
+/** Returns undefined unless the text is a JSON list of strings. */
+export function parseJsonList(text: string): readonly string[] | undefined {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) && list.every((item) => typeof item === "string") ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}

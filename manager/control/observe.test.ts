@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
+import { parseReport } from "../../model/parse/node-message.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import type { CheckResult } from "../../model/task/checks.ts";
 import type { TaskState } from "../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../scheduler/test/sample.ts";
 import { createDraft, type Draft, mergeDraft } from "../store/draft.ts";
@@ -87,4 +90,25 @@ test("does not write to the cluster state when a report is repeated", () => {
   const again = { kind: "nodeStatus", nodeId: asId<"node">("n1"), state: "ready", message: "" } as const;
   observe(draft, again, context);
   expect(draft.empty).toBe(true);
+});
+
+test("stores check results with the time of their last change, until the task stops running", () => {
+  const draft = draftWith("starting");
+  const send = (now: number, fields: Partial<TaskReport>): unknown => {
+    const sent = { taskId: asId("t"), state: "running", timestamp: 1, message: "m", ...fields };
+    const reports = [parseReport(Buffer.from(JSON.stringify(sent)))];
+    observe(draft, { kind: "reports", nodeId: asId("n1"), reports }, { ...context, now });
+    return draft.task(asId("t"))?.status.checks;
+  };
+  const fail = (output: string): CheckResult => ({ isPassing: false, output });
+  const pass = { isPassing: true, output: "" };
+  expect(send(1, { checks: { ready: fail("") } })).toEqual({ ready: { ...fail(""), since: 1 } });
+  expect(send(2, { checks: { ready: fail("HTTP 503"), primary: pass } })).toEqual({
+    ready: { ...fail("HTTP 503"), since: 1 },
+    primary: { ...pass, since: 2 },
+  });
+  expect(send(3, { checks: { ready: pass } })).toEqual({ ready: { ...pass, since: 3 } });
+  expect(send(4, { state: "starting", isInterrupted: true })).toBeUndefined();
+  expect(send(5, { checks: { primary: pass } })).toEqual({ primary: { ...pass, since: 5 } });
+  expect(send(6, { state: "failed", checks: { primary: pass } })).toBeUndefined();
 });

@@ -2,11 +2,13 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
+import { checkNames } from "../../model/labels/checks.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { recordDown } from "../../model/node/flapping.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
+import type { CheckStatus } from "../../model/task/checks.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
@@ -54,14 +56,14 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (report.isInterrupted === true && report.state === "starting") observeInterruption(draft, task, report, now);
   else if (isForwardTransition(task, report)) {
-    const status = withReportedDetails(buildStatus(task, report, now), report);
+    const status = withReportedDetails(buildStatus(task, report, now), report, now);
     // Keep the `away` flag on a task that exited while its node was down. The exit is then attributed to the node
     // failure rather than to the task.
     if (!isTerminal({ status })) draft.put("task", { ...present, status });
     else if (report.isInterrupted !== true) draft.put("task", { ...task, status });
     else draft.put("task", { ...task, away: away ?? now, status: { ...status, isInterrupted: true } });
   } else if (report.state === task.status.state) {
-    const statusWithNames = withReportedDetails(endInterruption(task.status, report, now), report);
+    const statusWithNames = withReportedDetails(endInterruption(task.status, report, now), report, now);
     const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
@@ -77,7 +79,7 @@ function observeInterruption(draft: Draft, task: Task, report: TaskReport, now: 
   const current = isForwardTransition(task, report) ? buildStatus(task, report, now) : task.status;
   // The node repeats this report after the boot, so the time for which it was off does not count as a slow start.
   const timestamp = report.isStarted === true ? current.timestamp : now;
-  const status = withReportedDetails({ ...current, timestamp, isInterrupted: true }, report);
+  const status = withReportedDetails({ ...current, timestamp, isInterrupted: true }, report, now);
   const next = { ...(report.isStarted === true ? omit(task, ["away"]) : task), status };
   if (!isSame(next, task)) draft.put("task", next);
 }
@@ -140,8 +142,22 @@ function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
 }
 
-function withReportedDetails(status: TaskStatus, report: TaskReport): TaskStatus {
-  return withClosedPorts(withPullStatus(withReportedNames(status, report), report), report);
+function withReportedDetails(status: TaskStatus, report: TaskReport, now: Instant): TaskStatus {
+  return withChecks(withClosedPorts(withPullStatus(withReportedNames(status, report), report), report), report, now);
+}
+
+/** Returns the same status object if nothing changed. */
+function withChecks(status: TaskStatus, report: TaskReport, now: Instant): TaskStatus {
+  const { checks: previous, ...rest } = status;
+  const results = report.state === "running" ? report.checks : undefined;
+  const entries = checkNames.flatMap((name): [string, CheckStatus][] => {
+    const [result, before] = [results?.[name], previous?.[name]];
+    if (result === undefined) return [];
+    return [[name, { ...result, since: before?.isPassing === result.isPassing ? before.since : now }]];
+  });
+  const checks = Object.fromEntries(entries);
+  if (isSame(checks, previous)) return status;
+  return entries.length === 0 ? rest : { ...rest, checks };
 }
 
 /** Returns the same status object if nothing changed. */

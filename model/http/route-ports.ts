@@ -5,8 +5,8 @@ import { getServiceSettings } from "../labels/settings.ts";
 import { canaryLabels } from "../release/canary.ts";
 import { getRequestedService, isCanaryPhase, isHeld } from "../release/hold.ts";
 import type { ConfiguredService, Service, SharedSpec } from "../service/service.ts";
-import type { PortConfig, TaskSpec } from "../service/spec.ts";
-import { isSame } from "../service/spec-equality.ts";
+import type { PortConfig } from "../service/spec.ts";
+import { canStay, isSame } from "../service/spec-equality.ts";
 import { isReady, selectBackends } from "../task/backends.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
 import { isLive, isTerminal, type Task } from "../task/task.ts";
@@ -160,12 +160,6 @@ function getOwnRoutes(service: Service, task: TaskVersion): readonly RoutePort[]
   if (task.specVersion === specVersion || canStay(task.spec, spec.TaskTemplate)) return getServiceSettings(spec).routes;
   const stored = olderRoutePorts?.find((older) => older.specVersion === task.specVersion);
   return stored?.routes ?? inferRoutePorts(service, task);
-}
-
-/** Whether an update to `desired` may leave the task running, in which case the new labels apply to the task. */
-function canStay(spec: TaskSpec, desired: TaskSpec): boolean {
-  const ignored = ["Placement", "ForceUpdate", "LogDriver", "Networks"] as const;
-  return spec.ForceUpdate >= desired.ForceUpdate && isSame(omit(spec, ignored), omit(desired, ignored));
 }
 
 function listTaskPorts(service: Service, task: Task): readonly number[] {

@@ -12,6 +12,7 @@ import { isJob } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { validateVolumeMove, volumeMoveKeepLabel, volumeMoveLabel } from "../volume/move-labels.ts";
 import { affinityLabels, validateAffinity } from "./affinity.ts";
+import { checkLabels, validateChecks } from "./checks.ts";
 import { featureLabelGroups } from "./features/list.gen.ts";
 import { isValidPublishOn, publishIpv6Label, publishOnLabel, stickyLabel } from "./load-balancing.ts";
 import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
@@ -79,6 +80,7 @@ const labelGroups: readonly LabelGroup[] = [
   { validate: validateVolumeMove },
   { names: affinityLabels, validate: validateAffinity },
   { validate: validateMinAvailable },
+  { names: checkLabels, validate: validateChecks },
   { names: [...Object.values(canaryLabels), ...Object.values(releaseLabels)], validate: validateReleaseLabels },
   ...featureLabelGroups,
 ];

@@ -3,6 +3,7 @@ import { type Canary, parseCanary } from "../release/canary.ts";
 import { parseReleaseCommand, type ReleaseCommand } from "../release/release-command.ts";
 import type { SharedSpec } from "../service/service.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
+import { type Checks, parseChecks } from "./checks.ts";
 import { type Autoscale, parseAutoscale } from "./features/autoscaling.ts";
 import { isSticky, parsePublishOn, usesIpv6Relay } from "./load-balancing.ts";
 import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
@@ -42,6 +43,9 @@ class ServiceSettings {
   }
   get canary(): Canary | undefined {
     return this.#memoize("canary", parseCanary(this.#spec.Labels));
+  }
+  get checks(): Checks {
+    return this.#memoize("checks", parseChecks(this.#spec.Labels));
   }
   /** Whether all replicas must stay available during planned disruptions. */
   get requiresAllReplicas(): boolean {

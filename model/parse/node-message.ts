@@ -10,6 +10,7 @@ import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilityValues } from "../node/reachability.ts";
 import type { GenericResource, PortConfig } from "../service/spec.ts";
 import type { TaskReport } from "../task/assignment.ts";
+import type { CheckResult, CheckResults } from "../task/checks.ts";
 import { type ClosedPorts, maxReportedListeners } from "../task/closed-ports.ts";
 import { type TaskState, taskStates } from "../task/task.ts";
 import {
@@ -218,6 +219,10 @@ const boundPort: Field<PortConfig> = {
   },
 };
 
+const checkResult: Field<CheckResult> = keepZero(
+  objectSchema<CheckResult>({ isPassing: flag, output: freeText }, { defaults: { isPassing: false, output: "" } }),
+);
+
 const report: Field<TaskReport> = objectSchema<TaskReport>(
   {
     taskId: text as Field<TaskReport["taskId"]>, // The caller checks that the task belongs to the node.
@@ -237,6 +242,7 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
       { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag, wasOpen: flag },
       { defaults: { ports: [], listeners: [] } },
     ),
+    checks: objectSchema<CheckResults>({ ready: checkResult, primary: checkResult }, { defaults: {} }),
     hostname: freeText,
     containerName: freeText,
     isStopped: keepZero(flag),

@@ -1,6 +1,6 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
-import { parseShellWords } from "../../base/text/shell-words.ts";
+import { parseJsonList, parseShellWords } from "../../base/text/shell-words.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
 
@@ -52,15 +52,6 @@ function parseArguments(label: string, text: string): readonly string[] {
   const args = /^\s*\[\s*["\]]/.test(text) ? parseJsonList(text) : parseShellWords(text);
   if (args !== undefined && !args.some((arg) => arg.includes("\0"))) return args;
   throw invalid(`label ${label} is not a valid command; check its quotes, or use a JSON list such as ["migrate","up"]`);
-}
-
-function parseJsonList(text: string): readonly string[] | undefined {
-  try {
-    const list: unknown = JSON.parse(text);
-    return Array.isArray(list) && list.every((item) => typeof item === "string") ? list : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function parseServiceNames(text: string): readonly string[] {

@@ -1,3 +1,6 @@
+import { omit } from "../../base/collections.ts";
+import type { TaskSpec } from "./spec.ts";
+
 /** Deep equality for spec values. Key order is ignored, and an empty list or object equals an absent value. */
 export function isSame(left: unknown, right: unknown): boolean {
   if (left === right) return true;
@@ -24,4 +27,10 @@ function isSameObject(left: Fields, right: Fields): boolean {
 function isEmpty(value: unknown): boolean {
   if (value === undefined) return true;
   return typeof value === "object" && value !== null && Object.values(value).every(isEmpty);
+}
+
+/** Whether an update to `desired` may leave the task running, in which case the new labels apply to the task. */
+export function canStay(spec: TaskSpec, desired: TaskSpec): boolean {
+  const ignored = ["Placement", "ForceUpdate", "LogDriver", "Networks"] as const;
+  return spec.ForceUpdate >= desired.ForceUpdate && isSame(omit(spec, ignored), omit(desired, ignored));
 }

@@ -3,9 +3,11 @@ import type { BackupJobItem } from "../backup/job.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ProxyItem } from "../http/proxy-items.ts";
 import type { BlobItem, ImageItem } from "../image/items.ts";
+import type { Checks } from "../labels/checks.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { CheckResults } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 import type { LocalRestart } from "./local-restart.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
@@ -91,6 +93,8 @@ export interface TaskItem {
   readonly ports: readonly PortConfig[];
   /** The ports of HTTP routes that the task can start without, because the routes belong to a newer spec. */
   readonly optionalPorts?: readonly number[];
+  /** See `getTaskChecks`. Absent if the task has no checks. */
+  readonly checks?: Checks;
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
   /** Set on a release or one-off task, to which the service's names must not resolve. */
@@ -322,6 +326,8 @@ export interface TaskReport {
   readonly containerName?: string;
   /** See `TaskStatus.closedPorts`. A report without this field clears it. */
   readonly closedPorts?: ClosedPorts;
+  /** See `TaskStatus.checks`. A report without this field clears it. */
+  readonly checks?: CheckResults;
   /** See `TaskStatus.isInterrupted`. The state is `starting`, even if the task was running before, or `failed`. */
   readonly isInterrupted?: boolean;
   /** Set for standalone containers only. */

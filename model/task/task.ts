@@ -4,6 +4,7 @@ import type { Labels, Meta } from "../cluster/meta.ts";
 import { isDiskFullError } from "../node/full-disk.ts";
 import type { TaskRun } from "../run/run.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { CheckStatuses } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 
 /**
@@ -166,6 +167,8 @@ export interface TaskStatus {
   readonly isStarted?: boolean;
   /** A starting task waits for these ports. A running task gets no requests from the routes that use them. */
   readonly closedPorts?: ClosedPorts;
+  /** The results of the `ready` and `primary` checks. Set only while the task is running and not interrupted. */
+  readonly checks?: CheckStatuses;
   /** The container's hostname with templates expanded, for DNS. Absent if the hostname is the container's short id. */
   readonly hostname?: string;
   /** The name of a standalone container, for DNS. */

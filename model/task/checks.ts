@@ -1,0 +1,56 @@
+import type { Instant } from "../../base/clock.ts";
+import type { CheckName, Checks } from "../labels/checks.ts";
+import { parseChecks } from "../labels/checks.ts";
+import { getServiceSettings } from "../labels/settings.ts";
+import { getRequestedService } from "../release/hold.ts";
+import type { Service } from "../service/service.ts";
+import { canStay } from "../service/spec-equality.ts";
+import type { Task } from "./task.ts";
+
+/*
+ * The results of a task's `ready` and `primary` checks. A worker includes the first results in the report that makes the
+ * task `running`, so a running task lacks a result only in these cases:
+ *
+ * - The task has no such check (see `getTaskChecks`).
+ * - The label has just been added, and the first probe has not finished.
+ * - The node runs version 0.3, which has no checks.
+ *
+ * A task without a result is ready, as it was before checks existed, and is not the primary.
+ */
+
+export interface CheckResult {
+  readonly isPassing: boolean;
+  /** The reason for a failure, as one line of printable text. Empty while the check passes. */
+  readonly output: string;
+}
+
+export interface CheckStatus extends CheckResult {
+  /** The leader's time at the first report with this value of `isPassing`. */
+  readonly since: Instant;
+}
+
+export type CheckResults = { readonly [Name in CheckName]?: CheckResult };
+export type CheckStatuses = { readonly [Name in CheckName]?: CheckStatus };
+
+/** Whether the last report says that the task fails its `ready` check. */
+export function failsReadyCheck({ status }: Pick<Task, "status">): boolean {
+  return status.checks?.ready?.isPassing === false;
+}
+
+/** Whether the last report says that the task passes its `primary` check. The task's node may be down by now. */
+export function passesPrimaryCheck({ status }: Pick<Task, "status">): boolean {
+  return status.checks?.primary?.isPassing === true;
+}
+
+/**
+ * Returns the checks that the task runs. Changed labels apply at once to the tasks that stay. A task that an update has
+ * yet to replace keeps the checks of its own spec, because all old tasks could fail the new checks at the same time.
+ */
+export function getTaskChecks(service: Service, task: Task): Checks {
+  if (task.release !== undefined) return {};
+  const { spec, specVersion, previousSpec } = getRequestedService(service);
+  if (task.specVersion === specVersion || canStay(task.spec, spec.TaskTemplate)) return getServiceSettings(spec).checks;
+  return previousSpec !== undefined && canStay(task.spec, previousSpec.TaskTemplate)
+    ? getServiceSettings(previousSpec).checks
+    : parseChecks(task.serviceLabels);
+}
