@@ -260,12 +260,12 @@ export function isAssigned({ status }: Pick<Task, "status">): boolean {
  * Returns whether the task is in a terminal state: its container has stopped permanently or never ran, and no more
  * reports will follow.
  */
-export function isTerminal(task: Pick<Task, "status">): boolean {
+export function isTerminal(task: { readonly status: Pick<TaskStatus, "state"> }): boolean {
   return taskStates[task.status.state] > taskStates.running;
 }
 
 /** Returns whether the task completed or failed. False for a task that was orphaned or that the managers stopped. */
-export function exitedOnItsOwn({ status }: Pick<Task, "status">): boolean {
+export function exitedOnItsOwn({ status }: { readonly status: Pick<TaskStatus, "state"> }): boolean {
   return status.state === "failed" || status.state === "rejected" || status.state === "complete";
 }
 
