@@ -3,6 +3,8 @@ export interface NodeRole {
   /** The node's hostname or ID, which must be safe to paste into a shell. */
   readonly name: string;
   readonly isManager: boolean;
+  /** Whether the node has asked to be a manager without a vote. */
+  readonly declinesVote: boolean;
   readonly isReady: boolean;
   readonly createdAt: number;
 }
@@ -13,17 +15,18 @@ export interface TwoManagersAdvice {
   readonly command: string;
 }
 
-/** Returns undefined unless the cluster has exactly two managers. */
+/** Returns undefined unless the cluster has exactly two managers that both vote. */
 export function checkTwoManagers(nodes: readonly NodeRole[]): TwoManagersAdvice | undefined {
   const oldestFirst = nodes.toSorted((left, right) => left.createdAt - right.createdAt);
   const managers = oldestFirst.filter(({ isManager }) => isManager);
   const [, newer] = managers;
-  if (newer === undefined || managers.length > 2) return undefined;
+  if (newer === undefined || managers.length > 2 || managers.some(({ declinesVote }) => declinesVote)) return undefined;
   const cause = "with two managers, the failure of either manager causes loss of quorum";
   const worker = oldestFirst.find(({ isManager, isReady }) => !isManager && isReady);
   if (worker !== undefined) return { cause, fix: "add a third manager", command: `skein node promote ${worker.name}` };
   const { name } = managers.find(({ isReady }) => !isReady) ?? newer;
-  return { cause, fix: "add a third server as a manager, or keep one manager", command: `skein node demote ${name}` };
+  const fix = "add a third server as a manager, or keep the second manager without a vote";
+  return { cause, fix, command: `skein node promote --no-vote ${name}` };
 }
 
 /**

@@ -3,6 +3,7 @@ import { capitalize, formatFields } from "../../client/text/table.ts";
 import type { Node } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
+import { formatManagerStatus } from "./list.ts";
 import { resolveNodeName } from "./self.ts";
 
 export const inspect = command({
@@ -39,10 +40,7 @@ export function formatNode(node: Node): string {
     ["Status:", [capitalize(node.Status.State), node.Status.Message].filter(Boolean).join(", ")],
     ["Availability:", capitalize(node.Spec.Availability)],
     ["Address:", node.Status.Addr],
-    [
-      "Manager:",
-      manager && `${manager.Leader === true ? "Leader" : capitalize(manager.Reachability ?? "")} ${manager.Addr ?? ""}`,
-    ],
+    ["Manager:", manager && `${formatManagerStatus(node)} ${manager.Addr ?? ""}`],
     ["Platform:", `${description.Platform?.OS ?? ""}/${description.Platform?.Architecture ?? ""}`],
     ["CPUs:", resources?.NanoCPUs === undefined ? undefined : String(resources.NanoCPUs / 1e9)],
     ["Memory:", resources?.MemoryBytes === undefined ? undefined : formatBytes(resources.MemoryBytes)],

@@ -91,9 +91,10 @@ function getProblem({ Status: status }: Node): string {
   return status.State === "ready" ? (status.Message ?? "") : "";
 }
 
-function formatManagerStatus({ ManagerStatus: status }: Node): string {
+export function formatManagerStatus({ ManagerStatus: status }: Node): string {
   if (status === undefined) return "";
-  return status.Leader === true ? "Leader" : capitalize(status.Reachability ?? "unknown");
+  if (status.Leader === true) return "Leader";
+  return `${capitalize(status.Reachability ?? "unknown")}${status.NonVoter === true ? " (no vote)" : ""}`;
 }
 
 /** Reports whether the node's certificate was issued by the current root CA. */

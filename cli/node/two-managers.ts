@@ -1,9 +1,10 @@
 import { checkTwoManagers, chooseNodeArgument } from "../../base/node-advice.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { declinesVote } from "../../model/node/voter.ts";
 import type { Context } from "../command.ts";
 
-/** Prints a warning on standard error if the cluster has exactly two managers. */
+/** Prints a warning on standard error if the cluster has exactly two managers that both vote. */
 export async function warnAboutTwoManagers({ api, terminal }: Pick<Context, "api" | "terminal">): Promise<void> {
   const nodes = await api.get<readonly Node[]>("/nodes");
   const hostnames = nodes.map(({ Description }) => Description.Hostname ?? "");
@@ -11,6 +12,7 @@ export async function warnAboutTwoManagers({ api, terminal }: Pick<Context, "api
     nodes.map(({ ID, Description, Spec, Status, CreatedAt }) => ({
       name: chooseNodeArgument(ID, Description.Hostname ?? "", hostnames),
       isManager: Spec.Role === "manager",
+      declinesVote: declinesVote({ Labels: Spec.Labels ?? {} }),
       isReady: Status.State === "ready",
       createdAt: Date.parse(CreatedAt),
     })),

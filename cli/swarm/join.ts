@@ -1,5 +1,5 @@
 import { CliError } from "../../client/error.ts";
-import type { Info } from "../../model/api/responses.ts";
+import type { Info, Node } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { readPassword } from "../read-password.ts";
@@ -26,6 +26,7 @@ export const join = command({
     "listen-addr": stringFlag("Listen address (default 0.0.0.0:2377)"),
     "data-path-addr": stringFlag("Address or interface to use for data path traffic"),
     availability: stringFlag('Availability of the node ("active", "pause", "drain") (default "active")'),
+    "no-vote": boolFlag("Join as a manager that has no vote while the cluster has two managers"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, signal }, values, [remote = ""]) => {
@@ -41,10 +42,18 @@ export const join = command({
         RemoteAddrs: [remote],
         JoinToken: token ?? "",
         Availability: parseAvailability(values.availability),
+        ...(values["no-vote"] === true && { NoVote: true }),
       },
     });
     const info = await api.get<Info>("/info");
     terminal.print(`This node joined a swarm as a ${info.Swarm.ControlAvailable ? "manager" : "worker"}.\n`);
+    if (values["no-vote"] !== true) return 0;
+    // An older manager or daemon ignores the field.
+    const node = info.Swarm.ControlAvailable ? await api.get<Node>(`/nodes/${info.Swarm.NodeID}`) : undefined;
+    if (node?.ManagerStatus?.NonVoter !== true)
+      throw new CliError(
+        "--no-vote had no effect: upgrade all nodes to Skein 0.4, and run `skein node promote --no-vote NODE`",
+      );
     return 0;
   },
 });

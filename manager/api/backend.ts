@@ -235,6 +235,8 @@ export interface JoinRequest {
   readonly remoteAddresses: readonly string[];
   readonly token: string;
   readonly availability: Availability;
+  /** Set to join as a manager without a vote. */
+  readonly noVote?: true;
 }
 
 export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "token"> {

@@ -16,6 +16,7 @@ export interface LiveNode {
   /** The desired role. `isManager` indicates whether the node is currently a manager. */
   readonly role: Role;
   readonly isManager: boolean;
+  readonly isNonVoter?: true;
   readonly availability: Availability;
   readonly state: NodeStatus["state"];
   readonly message: string;

@@ -160,6 +160,8 @@ export interface Node extends Meta {
 export interface ManagerStatus {
   readonly Leader?: true;
   readonly Reachability: "unknown" | "reachable" | "unreachable";
+  /** A Skein extension: the manager has the cluster state, but does not count towards quorum. */
+  readonly NonVoter?: true;
   readonly Addr: string;
 }
 

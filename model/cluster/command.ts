@@ -1,6 +1,13 @@
 import type { ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { NetworkSpec } from "../network/network.ts";
-import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
+import type {
+  CertificateRecord,
+  ManagerRecord,
+  NodeDescription,
+  NodeSpec,
+  Role,
+  TlsDescription,
+} from "../node/node.ts";
 import type { ComposeOrigin } from "../service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
@@ -189,7 +196,7 @@ export type CoreCommand =
   | {
       readonly kind: "setManager";
       readonly nodeId: NodeId;
-      readonly manager?: { readonly raftId: number; readonly address: string };
+      readonly manager?: ManagerRecord;
     }
   | {
       /**

@@ -22,7 +22,7 @@ export interface Node {
   readonly description?: NodeDescription;
   readonly status: NodeStatus;
   /** Present on managers that are Raft members. */
-  readonly manager?: { readonly raftId: number; readonly address: string };
+  readonly manager?: ManagerRecord;
   /**
    * The manager's Raft log directory. Present only while the disk with that directory is full. The leader sets and
    * clears this field.
@@ -47,6 +47,13 @@ export interface Node {
   readonly certificate?: CertificateRecord;
   /** The node's underlay address for VXLAN traffic. */
   readonly dataPathAddress: string;
+}
+
+export interface ManagerRecord {
+  readonly raftId: number;
+  readonly address: string;
+  /** Set while the member is a Raft learner. The leader maintains this field: see voter.ts. */
+  readonly isNonVoter?: true;
 }
 
 /** User-configurable node settings, using Docker's field names. */

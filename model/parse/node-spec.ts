@@ -9,6 +9,7 @@ import {
   parsePercentage,
   type Role,
 } from "../node/node.ts";
+import { voterLabel } from "../node/voter.ts";
 import { keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */
@@ -18,9 +19,11 @@ export function parseNodeSpec(json: unknown): NodeSpec {
   const drainLabelValue = raw.Labels[drainLabel];
   if (drainLabelValue !== undefined && drainLabelValue !== "now")
     throw invalid(`label ${drainLabel}: invalid value "${drainLabelValue}"; the only valid value is "now"`);
-  const ingress = raw.Labels[ingressLabel];
-  if (ingress !== undefined && ingress !== "true" && ingress !== "false")
-    throw invalid(`label ${ingressLabel}: "${ingress}" must be "true" or "false"`);
+  for (const label of [ingressLabel, voterLabel]) {
+    const value = raw.Labels[label];
+    if (value !== undefined && value !== "true" && value !== "false")
+      throw invalid(`label ${label}: "${value}" must be "true" or "false"`);
+  }
   const addresses = raw.Labels[publicAddressLabel];
   if (addresses !== undefined && parsePublicAddresses(addresses) === undefined) {
     throw invalid(

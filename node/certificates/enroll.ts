@@ -30,6 +30,7 @@ export interface EnrollRequest {
   readonly remote: string;
   readonly token: string;
   readonly availability: Availability;
+  readonly noVote?: boolean | undefined;
   readonly dataPathAddress: string;
   readonly description: NodeDescription | undefined;
   readonly signal: AbortSignal;
@@ -69,6 +70,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
       availability,
       dataPathAddress,
       description: encodedDescription,
+      noVote: request.noVote === true,
     };
     return validateIssuedCertificate(await requestCertificate(connection, issueRequest, { root, remote, signal }), {
       key,

@@ -438,9 +438,17 @@ export class SwarmNode implements NodeBackend {
   ): Promise<Member> {
     const { remote, addresses, abortSignal } = at;
     const description = await this.#options.describe();
-    const { token, availability } = request;
+    const { token, availability, noVote } = request;
     const dataPathAddress = addresses.dataPath;
-    const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: abortSignal });
+    const issued = await enroll({
+      remote,
+      token,
+      availability,
+      noVote,
+      dataPathAddress,
+      description,
+      signal: abortSignal,
+    });
     const managers = issued.managers.length > 0 ? issued.managers : [remote];
     const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
     const identity: Identity = { ...issued, ...toAddressFields(addresses), managers, ...raft };

@@ -356,6 +356,9 @@ export namespace skein {
             /** IssueRequest expiredCertificate. */
             expiredCertificate: string;
 
+            /** IssueRequest noVote. */
+            noVote: boolean;
+
             /**
              * Creates a new IssueRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -412,6 +415,9 @@ export namespace skein {
 
                 /** IssueRequest expiredCertificate */
                 expiredCertificate?: (string|null);
+
+                /** IssueRequest noVote */
+                noVote?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

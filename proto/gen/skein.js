@@ -780,6 +780,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [dataPathAddress] IssueRequest dataPathAddress
              * @property {Uint8Array|null} [description] IssueRequest description
              * @property {string|null} [expiredCertificate] IssueRequest expiredCertificate
+             * @property {boolean|null} [noVote] IssueRequest noVote
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -860,6 +861,14 @@ export const skein = $root.skein = (() => {
             IssueRequest.prototype.expiredCertificate = "";
 
             /**
+             * IssueRequest noVote.
+             * @member {boolean} noVote
+             * @memberof skein.v1.IssueRequest
+             * @instance
+             */
+            IssueRequest.prototype.noVote = false;
+
+            /**
              * Creates a new IssueRequest instance using the specified properties.
              * @function create
              * @memberof skein.v1.IssueRequest
@@ -903,6 +912,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 5, wireType 2 =*/42).bytes(message.description);
                 if (message.expiredCertificate != null && $Object.hasOwnProperty.call(message, "expiredCertificate") && message.expiredCertificate !== "")
                     writer.uint32(/* id 6, wireType 2 =*/50).string(message.expiredCertificate);
+                if (message.noVote != null && $Object.hasOwnProperty.call(message, "noVote") && message.noVote !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.noVote);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -999,6 +1010,15 @@ export const skein = $root.skein = (() => {
                                 message.expiredCertificate = value;
                             else
                                 delete message.expiredCertificate;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.noVote = value;
+                            else
+                                delete message.noVote;
                             continue;
                         }
                     }

@@ -80,7 +80,10 @@ export class RaftCore {
     }
     state.randomizedTimeout ??= randomizedTimeout;
     state.electionElapsed += 1;
-    if (isPromotable(state) && state.electionElapsed >= getCampaignTimeout(state, state.randomizedTimeout)) {
+    if (state.electionElapsed < getCampaignTimeout(state, state.randomizedTimeout)) return;
+    // A learner never campaigns, so it would otherwise report a failed leader forever.
+    if (state.tracker.progress.get(state.id)?.learner === true) state.leader = nobody;
+    if (isPromotable(state)) {
       state.electionElapsed = 0;
       // A failed pre-vote does not call `reset`, so clear the randomized timeout here to get a new value on the next
       // tick.

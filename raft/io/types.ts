@@ -228,6 +228,8 @@ export interface MembershipOptions extends CallOptions {
 /** One of the membership changes that `changeMembers` applies atomically. */
 export type MembershipChange =
   | { readonly kind: "add"; readonly id: number; readonly address: string }
+  /** Adds a member that stays a learner, or turns a voter into a learner. */
+  | { readonly kind: "add-learner"; readonly id: number; readonly address: string }
   | { readonly kind: "remove"; readonly id: number };
 
 /** The options of `readIndex`. */

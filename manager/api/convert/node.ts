@@ -30,6 +30,7 @@ export function convertNode(node: Node, state: ManagerState | undefined): answer
       buildResponse<answer.ManagerStatus>({
         Leader: state?.leader ? true : undefined,
         Reachability: getReachability(state),
+        NonVoter: manager.isNonVoter,
         Addr: manager.address,
       }),
   });

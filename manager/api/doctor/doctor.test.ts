@@ -95,7 +95,7 @@ test("warns about two managers, and names a command that works", async () => {
     const node = [...endpoint.manager.view().nodes()].at(-1);
     endpoint.manager.put("node", { ...node, spec: { ...node.spec, Role: "manager" } });
   }
-  const stdout = expect.stringMatching(/warning: a, b: with two managers.*`skein node demote b`/);
+  const stdout = expect.stringMatching(/warning: a, b: with two managers.*`skein node promote --no-vote b`/);
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
 });
 

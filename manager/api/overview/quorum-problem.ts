@@ -4,13 +4,14 @@ import type { Problem } from "../../../model/api/live.ts";
 import { getNodeArgument } from "../../../model/node/argument.ts";
 import { formatHostnames, getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import { declinesVote, isVoter } from "../../../model/node/voter.ts";
 
 const about = { kind: "swarm", id: "", name: "managers" } as const;
 
 /** Reports a cluster with several managers that tolerates no further failure. */
 export function findQuorumProblems(nodes: readonly Node[], now: Instant): readonly Problem[] {
-  const managers = nodes.filter(({ manager }) => manager !== undefined);
-  if (managers.length < 3) return findTwoManagersProblems(nodes, managers);
+  const managers = nodes.filter(isVoter);
+  if (managers.length < 3) return [...findTwoManagersProblems(nodes, managers), ...findWaitingVoters(nodes)];
   const unavailable = managers.filter(
     (node) => isDownOrLocked(node) || node.fullLogDirectory !== undefined || node.isLogStalled === true,
   );
@@ -32,6 +33,25 @@ export function findQuorumProblems(nodes: readonly Node[], now: Instant): readon
   ];
 }
 
+/** Reports three or more managers that still have a single voter, because a manager without a vote is down. */
+function findWaitingVoters(nodes: readonly Node[]): readonly Problem[] {
+  const managers = nodes.filter(({ spec, manager }) => spec.Role === "manager" && manager !== undefined);
+  const down = managers.filter((node) => !isVoter(node) && isDownOrLocked(node));
+  const [first] = down;
+  if (managers.length < 3 || first === undefined) return [];
+  return [
+    {
+      id: "waiting-voters",
+      level: "warning",
+      about,
+      title: `Only one of ${managers.length} managers has a vote`,
+      cause: `the other managers receive their votes together: bring ${formatHostnames(down)} back, or replace it`,
+      since: first.status.downSince ?? first.meta.updatedAt,
+      command: `skein node inspect --pretty ${getNodeArgument(first, nodes)}`,
+    },
+  ];
+}
+
 function findTwoManagersProblems(nodes: readonly Node[], managers: readonly Node[]): readonly Problem[] {
   const advice = findTwoManagersAdvice(nodes);
   if (advice === undefined) return [];
@@ -48,6 +68,7 @@ export function findTwoManagersAdvice(nodes: readonly Node[]): TwoManagersAdvice
     nodes.map((node) => ({
       name: chooseNodeArgument(node.id, getHostname(node), hostnames),
       isManager: node.spec.Role === "manager",
+      declinesVote: declinesVote(node.spec),
       isReady: node.status.state === "ready",
       createdAt: node.meta.createdAt,
     })),

@@ -112,6 +112,7 @@ function summarizeNode(node: Node): LiveNode {
     name: getHostname(node),
     role: spec.Role,
     isManager: manager !== undefined,
+    ...(manager?.isNonVoter && { isNonVoter: true }),
     availability: spec.Availability,
     state: status.state,
     message: formatStatusMessage(node),

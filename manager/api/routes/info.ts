@@ -6,6 +6,7 @@ import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type ClusterRoute, json, readRoute } from "../call.ts";
 import { buildResponse } from "../convert/meta.ts";
 import { convertCluster } from "../convert/swarm.ts";
+import { findTwoManagersAdvice } from "../overview/quorum-problem.ts";
 
 /** Routes for the cluster-wide part of `/info` and `/skein/v1/status`. */
 export function infoRoutes(): readonly ClusterRoute[] {
@@ -36,7 +37,7 @@ async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
     getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${getHostname(node)}: ${cause}; ${fix}`),
   );
   const warnings = [
-    ...(managers === 2 ? [twoManagersWarning] : []),
+    ...(findTwoManagersAdvice(nodes) !== undefined ? [twoManagersWarning] : []),
     ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedulesWarning]),
     ...[...conditionWarnings, ...controllerWarnings].slice(0, maxNodeWarnings),
   ];
@@ -65,6 +66,7 @@ async function getClusterStatus(manager: ReadBackend): Promise<ApiResponse> {
           Address: node.manager.address,
           Leader: state?.leader ?? false,
           Reachable: state?.reachable ?? false,
+          ...(node.manager.isNonVoter && { NonVoter: true }),
         },
       ];
     }),

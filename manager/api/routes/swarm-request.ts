@@ -80,6 +80,7 @@ export function parseJoinRequest(json: unknown): JoinRequest {
     dataPathAddress: body.DataPathAddr,
     remoteAddresses,
     token: body.JoinToken,
+    ...(body.NoVote === true && { noVote: true }),
     availability: parseAvailability(body.Availability),
   };
 }
@@ -109,6 +110,8 @@ interface JoinBody {
   readonly DataPathAddr: string;
   readonly RemoteAddrs: readonly string[];
   readonly JoinToken: string;
+  /** A Skein extension. */
+  readonly NoVote?: boolean;
   readonly Availability: string;
 }
 
@@ -150,6 +153,7 @@ const joinBody = objectSchema<JoinBody>(
     DataPathAddr: text,
     RemoteAddrs: list(text),
     JoinToken: text,
+    NoVote: flag,
     Availability: text,
   },
   { defaults: { ...addresses, RemoteAddrs: [], JoinToken: "" } },

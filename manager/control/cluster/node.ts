@@ -8,6 +8,7 @@ import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import { isVoter } from "../../../model/node/voter.ts";
 import { compareStates, markOrphaned } from "../../../model/task/task.ts";
 import {
   allocateNodeIndex,
@@ -173,13 +174,24 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   const nodes = [...draft.nodes()];
   const managers = nodes.filter(({ spec }) => spec.Role === "manager").length;
   if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");
-  // Skip the quorum check if the node has already left Raft, because it no longer has a vote.
-  if (node.manager === undefined) return;
+  // Skip the quorum check if the node has no vote, for example because it has already left Raft.
+  if (!isVoter(node)) return;
   // Also count recently demoted nodes as leaving. They may still be Raft voters, but will soon lose their vote.
   const leavingNodes = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
   const stalledIds = new Set(nodes.filter(({ isLogStalled }) => isLogStalled).map(({ manager }) => manager?.raftId));
   const workingVoters = voters.map(({ id, reachable }) => ({ id, reachable: reachable && !stalledIds.has(id) }));
-  if (!keepsQuorum(workingVoters, new Set(leavingNodes.flatMap(({ manager }) => manager?.raftId ?? [])))) {
+  // The remaining manager of a pair receives its vote before the voter leaves.
+  const successors = nodes.flatMap((other) => {
+    if (other.manager?.isNonVoter !== true || other.spec.Role !== "manager") return [];
+    const reachable = other.status.state === "ready" && !other.isLogStalled && other.fullLogDirectory === undefined;
+    return [{ id: other.manager.raftId, reachable }];
+  });
+  if (
+    !keepsQuorum(
+      [...workingVoters, ...successors],
+      new Set(leavingNodes.flatMap(({ manager }) => manager?.raftId ?? [])),
+    )
+  ) {
     throw precondition("can't remove member from the raft: this would result in a loss of quorum");
   }
 }

@@ -9,6 +9,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
 import { findVersionProblem } from "../../../model/node/version.ts";
+import { findNoVoteProblem, voterLabel } from "../../../model/node/voter.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { getCallerIdentity } from "../../authz/node-rpc.ts";
@@ -219,8 +220,19 @@ async function registerNode(
   const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const descriptionField = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
-  const node = { nodeId, role, availability, dataPathAddress, issued, labels, ...descriptionField };
+  if (request.noVote) requireSecondManager(leader, { nodeId, role });
+  const allLabels = request.noVote ? { ...labels, [voterLabel]: "false" } : labels;
+  const node = { nodeId, role, availability, dataPathAddress, issued, labels: allLabels, ...descriptionField };
   await leader.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: getAddress(peer) }, signal);
+}
+
+function requireSecondManager(leader: Leader, { nodeId, role }: CertificateSubject): void {
+  const others = [...leader.view().nodes()].filter(({ id, manager }) => id !== nodeId && manager !== undefined);
+  const reason =
+    role === "manager"
+      ? findNoVoteProblem(others.length)
+      : "--no-vote needs the manager token: run `skein swarm join-token manager` on a manager";
+  if (reason !== undefined) throw new SkeinError("BAD_REQUEST", { reason });
 }
 
 /** Throws if a worker certificate is requested for a manager that has not left the Raft cluster yet. */

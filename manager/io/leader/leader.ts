@@ -87,6 +87,8 @@ export interface LeaderOptions {
  */
 const maxQueuedWatchChanges = 10_000;
 const reconcileIntervalMs = 2_000;
+/** A learner that lags for longer gets its vote in a later attempt, so that it does not delay other changes. */
+const voteCatchUpMs = 5_000;
 
 /**
  * Owns the components that run only on the leader. An instance is created when this manager is elected, and discarded
@@ -532,6 +534,12 @@ export class Leader implements ManagerBackend {
       await this.submit({ kind: "setManager", nodeId: self, manager: { raftId, address } }, signal);
       return;
     }
+    if (action.kind === "recordVote") {
+      await this.submit({ kind: "setManager", nodeId: action.nodeId, manager: action.manager }, signal);
+      return;
+    }
+    if (action.kind === "changeVotes")
+      return await raft.changeMembers(action.changes, { signal, catchUpMs: voteCatchUpMs });
     if (action.kind === "handOver") return await raft.transferLeadership(undefined, { signal });
     if (action.kind !== "clearRow") await raft.removeMember(action.raftId, { signal });
     if (action.kind !== "removeStray") await this.submit({ kind: "setManager", nodeId: action.nodeId }, signal);

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { addVoter } from "./join-leave.ts";
+import { addMember } from "./join-leave.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -12,5 +12,5 @@ test.each([
     addMember: async (_member, { signal }) => signal.throwIfAborted(),
     status: () => ({ members: [{ id: 2, reachable: reachability.shift() }] }),
   };
-  await expect(addVoter(raft, { id: 2, address: "m2" }, new AbortController().signal)).rejects.toThrow(message);
+  await expect(addMember(raft, { id: 2, address: "m2" }, new AbortController().signal)).rejects.toThrow(message);
 });

@@ -9,6 +9,8 @@ import type { RaftNode } from "../../../raft/io/types.ts";
 import { requireIdentity } from "../../authz/node-rpc.ts";
 import type { Leader } from "../leader/leader.ts";
 import { callOnce, InProgressError } from "../rpc/calls.ts";
+import { toManagerRecord } from "./reconcile.ts";
+import { joinsAsLearner } from "./votes.ts";
 
 export interface MemberChangePort {
   /** Throws NotLeaderError. */
@@ -57,7 +59,7 @@ export async function addManager(
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
-  if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
+  if (nodeId === port.self || (isRegistered && member?.address === address)) return {};
   // Skip the connectivity check for a learner. An earlier call has already verified the learner's address, and the
   // state transfer may now be saturating the learner's network link.
   if (!(member?.learner === true && member.address === address))
@@ -70,8 +72,12 @@ export async function addManager(
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
-    await addVoter(raft, { id: raftId, address }, signal);
-    await leader.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
+    const state = { self: port.self, nodes: [...leader.view().nodes()], members: raft.status().members };
+    // A member that only changes its address keeps its vote, or its lack of one.
+    const learner = member !== undefined && before?.raftId === raftId ? member.learner : joinsAsLearner(row, state);
+    const added = { id: raftId, address, learner };
+    await addMember(raft, added, signal);
+    await leader.submit({ kind: "setManager", nodeId, manager: toManagerRecord(added) }, signal);
     return {};
   } finally {
     leader.joiningRaftIds.delete(raftId);
@@ -79,19 +85,21 @@ export async function addManager(
 }
 
 /**
- * Adds a voting member. Throws InProgressError if the member is reachable but has not caught up yet. Catching up can
+ * Adds a voter or a learner. Throws InProgressError if the member is reachable but has not caught up yet. Catching up can
  * take minutes if the state is large and the link is slow. The member remains a learner during that time, and the state
  * transfer continues between calls.
  */
-export async function addVoter(
+export async function addMember(
   raft: RaftNode,
-  member: { readonly id: number; readonly address: string },
+  { learner = false, ...member }: { readonly id: number; readonly address: string; readonly learner?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   for (let check = 1; check <= reachabilityChecks; check += 1) {
     const timeout = AbortSignal.timeout(catchUpTimeoutMs);
     try {
-      await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
+      const options = { signal: AbortSignal.any([signal, timeout]) };
+      if (learner) await raft.changeMembers([{ kind: "add-learner", ...member }], options);
+      else await raft.addMember(member, options);
       return;
     } catch (error) {
       if (error !== timeout.reason) throw error;

@@ -7,7 +7,7 @@ const node = (id: string, wanted: Role, raftId?: number): Node =>
   // The code under test reads only these fields.
   ({
     id,
-    spec: { Role: wanted },
+    spec: { Role: wanted, Labels: {} },
     ...(raftId === undefined ? {} : { manager: { raftId, address: "" } }),
   }) as unknown as Node;
 const members = (...ids: number[]) => ids.map((id) => ({ id, address: "", learner: false, reachable: true }));

@@ -1,8 +1,9 @@
 import type { NodeId } from "../../../base/id.ts";
-import type { Node } from "../../../model/node/node.ts";
+import type { ManagerRecord, Node } from "../../../model/node/node.ts";
 import type { Member, RaftStatus } from "../../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../../control/context.ts";
 import { isHealthy } from "./full-disks.ts";
+import { getNextVoteAction, type VoteAction } from "./votes.ts";
 
 /** One step in reconciling the Raft membership with the managers in the cluster state. */
 export type MembershipAction =
@@ -23,7 +24,10 @@ export type MembershipAction =
    */
   | { readonly kind: "removeStray"; readonly raftId: number }
   /** Raft has removed the member, but the cluster state still lists the node as a manager. */
-  | { readonly kind: "clearRow"; readonly nodeId: NodeId };
+  | { readonly kind: "clearRow"; readonly nodeId: NodeId }
+  /** The member has gained or lost its vote in Raft, and the stored node must follow. */
+  | { readonly kind: "recordVote"; readonly nodeId: NodeId; readonly manager: ManagerRecord }
+  | VoteAction;
 
 export interface MembershipState {
   readonly self: NodeId;
@@ -61,6 +65,14 @@ export function getNextMembershipAction(state: MembershipState): MembershipActio
   }
   if (address !== undefined && registered?.raftId === raftId && registered.address !== address)
     return { kind: "changeAddress", raftId, address };
+  for (const { id, manager } of managers) {
+    const member = members.find((candidate) => candidate.id === manager?.raftId);
+    if (manager !== undefined && member !== undefined && member.learner !== (manager.isNonVoter === true))
+      return { kind: "recordVote", nodeId: id, manager: toManagerRecord({ ...member, address: manager.address }) };
+  }
+  // Votes come before demotions, because the only voter can leave only after another manager has a vote.
+  const voteAction = getNextVoteAction({ self, nodes, members });
+  if (voteAction !== undefined) return voteAction;
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;
     if (!isMember(manager.raftId)) return { kind: "clearRow", nodeId: id };
@@ -70,6 +82,10 @@ export function getNextMembershipAction(state: MembershipState): MembershipActio
   }
   const expiredMemberId = [...forgotten].find((id) => canRemove(id));
   return expiredMemberId === undefined ? undefined : { kind: "removeStray", raftId: expiredMemberId };
+}
+
+export function toManagerRecord({ id, address, learner }: Member): ManagerRecord {
+  return { raftId: id, address, ...(learner && { isNonVoter: true }) };
 }
 
 /** Returns the voting members as seen by the leader. A member with a full disk is treated as unreachable. */

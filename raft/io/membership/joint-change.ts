@@ -9,7 +9,7 @@ import {
 import type { MembershipChange, MembershipOptions } from "../types.ts";
 import { catchUp, change, findMember, type MembershipDriver, removeMember, validateMember } from "./changes.ts";
 
-type AddMemberChange = Extract<MembershipChange, { kind: "add" }>;
+type AddMemberChange = Exclude<MembershipChange, { kind: "remove" }>;
 
 /**
  * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
@@ -54,6 +54,7 @@ async function commitJointChange(
     const existing = findMember(port, item.id);
     if (item.kind === "remove") return existing ? [{ kind: "remove", id: item.id, address: "" }] : [];
     if (existing === undefined) throw new MemberUnknownError(item.id);
+    if (item.kind === "add-learner") return existing.learner ? [] : [item];
     return existing.learner ? [{ kind: "add-voter", id: item.id, address: item.address }] : [];
   });
   if (requiredChanges.length === 0) return;
@@ -62,21 +63,21 @@ async function commitJointChange(
   const isJoint = (): boolean => core.config.outgoing.length > 0;
   await port.until(() => !isJoint() || core.soft.role !== "leader", signal);
   if (isJoint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
-  // A leader that removes itself must keep running until it has transferred leadership.
-  const removesSelf = requiredChanges.some(({ kind, id }) => kind === "remove" && id === port.self);
-  if (removesSelf) await port.until(() => core.soft.role !== "leader", signal);
+  // A leader that gives up its vote must keep running until it has transferred leadership.
+  const losesVote = requiredChanges.some(({ kind, id }) => kind !== "add-voter" && id === port.self);
+  if (losesVote) await port.until(() => core.soft.role !== "leader", signal);
 }
 
 function validateChanges(changes: readonly MembershipChange[]): void {
   const ids = new Set(changes.map(({ id }) => id));
   if (ids.size !== changes.length) throw new ChangeInvalidError("a member is listed more than once");
-  for (const item of changes) if (item.kind === "add") validateMember(item);
+  for (const item of changes) if (item.kind !== "remove") validateMember(item);
 }
 
 /** Returns the members to be added, except for members that are already voters. */
 function listNewMembers(port: MembershipDriver, changes: readonly MembershipChange[]): readonly AddMemberChange[] {
   return changes
-    .filter((item) => item.kind === "add")
+    .filter((item) => item.kind !== "remove")
     .filter(({ id, address }) => {
       const existing = findMember(port, id);
       if (existing !== undefined && existing.address !== address) throw new MemberExistsError(existing);

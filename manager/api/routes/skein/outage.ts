@@ -3,6 +3,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
+import { isVoter } from "../../../../model/node/voter.ts";
 import { loadManagerFeatures } from "../../../features/registry.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
@@ -23,7 +24,8 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
-  const remainingManagerCount = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
+  const voters = [...view.nodes()].filter(isVoter);
+  const remainingVoterCount = voters.filter(({ id }) => id !== node.id && states.get(id)?.reachable).length;
   const unhealthyManagers = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
     .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
@@ -31,7 +33,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     NodeID: node.id,
     Hostname: getHostname(node),
     ...(isDrain && { Drain: true }),
-    KeepsMajority: isDrain || !states.has(node.id) || remainingManagerCount * 2 > states.size,
+    KeepsMajority: isDrain || !isVoter(node) || remainingVoterCount * 2 > voters.length,
     ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
