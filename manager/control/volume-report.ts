@@ -20,9 +20,9 @@ import {
   isChosenEmpty,
   isDeletedCopy,
   isOutdatedCopy,
-  isRetiredCopy,
-  isSuperseded,
+  mayBeMounted,
   mayHoldLocalData,
+  servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
 import type { Draft } from "../store/draft.ts";
@@ -83,7 +83,7 @@ function retireIfReplaced(draft: Draft, id: string, now: Instant): void {
   const { name, storeId, decidedAt = 0 } = copy;
   const others = [...draft.volumesNamed(name)].filter((other) => other.id !== id);
   if (others.some((other) => other.storeId === storeId)) return;
-  const successor = others.find((other) => other.replaces?.includes(storeId) && !isRetiredCopy(other));
+  const successor = others.find((other) => other.replaces?.includes(storeId) && servesTasks(other));
   if (successor?.decidedAt === undefined || successor.decidedAt < decidedAt || !isUsedByService(draft, successor))
     return;
   const retiredAt = isOutdatedCopy(copy) ? decidedAt : successor.decidedAt;
@@ -104,7 +104,7 @@ function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial =
   // A volume that is missing from the report may still have its data. That is possible if the node now uses a
   // different volume store, or if the report is incomplete.
   if (belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name)) {
-    if (!mayHoldLocalData(copy) && !isSuperseded(copy)) applyCopyEvent(draft, copy, { kind: "drop" });
+    if (!mayHoldLocalData(copy) && mayBeMounted(copy)) applyCopyEvent(draft, copy, { kind: "drop" });
     return;
   }
   // Keep the record of lost data, because the service would otherwise start with an empty volume.

@@ -10,12 +10,12 @@ import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isLive, markAbandoned, type Task } from "../../model/task/task.ts";
 import {
+  attractsTasks,
   getReservation,
   getSuccessorHost,
   isChosenEmpty,
   isDeletedCopy,
   isOutdatedCopy,
-  isOutOfUse,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
@@ -147,7 +147,7 @@ function selectRivals(
     assign(versions.flatMap(listReplicasOn));
     return { rivals: versions };
   }
-  const kept = others.filter((copy) => !isOutOfUse(copy) && listReplicasOn(copy).length > 0);
+  const kept = others.filter((copy) => attractsTasks(copy) && listReplicasOn(copy).length > 0);
   if (replicas.length > 0 && (chosen === undefined || listReplicasOn(chosen).length === 0)) {
     const withCopy = kept.flatMap(listReplicasOn);
     const withoutCopy = replicas.filter((replica) => !withCopy.includes(replica));
@@ -195,7 +195,7 @@ export function forgetVolume(
   const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   const warnings = abandonCopy(draft, copy, { decidedAt: getDecisionTime([copy], now) }, now);
-  const standby = describeStandbyOf(draft, name, ({ from }) => from === nodeId && !isOutOfUse(copy), {
+  const standby = describeStandbyOf(draft, name, ({ from }) => from === nodeId && attractsTasks(copy), {
     isSelected: true,
   });
   return { id: copy.id, warnings: warnings.concat(standby ?? []) };

@@ -10,12 +10,12 @@ import { listReleasedServices } from "../../model/service/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {
+  attractsTasks,
   getOldCopy,
   getReservation,
   isChosenCopy,
   isDeletedCopy,
-  isOutOfUse,
-  isSuperseded,
+  mayBeMounted,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import type { Draft } from "../store/draft.ts";
@@ -99,7 +99,7 @@ function recordPossibleWrites(draft: Draft, task: Task, node: Node, now: Instant
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     // The node may have reported the volume as empty while it prepared the task.
-    if (copy?.content === "empty" && !isSuperseded(copy)) applyCopyEvent(draft, copy, { kind: "mount" });
+    if (copy?.content === "empty" && mayBeMounted(copy)) applyCopyEvent(draft, copy, { kind: "mount" });
   }
   return true;
 }
@@ -114,9 +114,9 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
-    if (copy === undefined || isSuperseded(copy)) continue;
+    if (copy === undefined || !mayBeMounted(copy)) continue;
     if (isReplica(task)) redirectEarlierTasks(draft, task, copy);
-    if (isChosenCopy(copy) || isOutOfUse(copy) || isDeletedCopy(copy))
+    if (isChosenCopy(copy) || !attractsTasks(copy) || isDeletedCopy(copy))
       applyCopyEvent(draft, copy, { kind: "run", now });
   }
 }
@@ -126,7 +126,7 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
  * loss of the new copy would go unnoticed (see `isUsedByService`).
  */
 function redirectEarlierTasks(draft: Draft, { serviceId, slot }: Task, copy: Volume): void {
-  const abandoned = [...draft.volumesNamed(copy.name)].filter((other) => other.id !== copy.id && isOutOfUse(other));
+  const abandoned = [...draft.volumesNamed(copy.name)].filter((other) => other.id !== copy.id && !attractsTasks(other));
   for (const task of abandoned.flatMap(({ nodeId }) => draft.tasksOfNode(nodeId))) {
     const isEarlier = task.serviceId === serviceId && task.slot === slot && !isLive(task);
     if (isEarlier && task.movedTo !== copy.nodeId) draft.put("task", { ...task, movedTo: copy.nodeId });
@@ -257,7 +257,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   const findUsers = createUserLookup(draft);
   for (const copy of copies) {
     // Keep the record of an outdated copy, so that the copy is still recognized as outdated if the host rejoins.
-    if (isSuperseded(copy) && copy.content !== "empty") continue;
+    if (!mayBeMounted(copy) && copy.content !== "empty") continue;
     const users = findUsers(copy);
     const isIrrelevantToPlacement = users.length > 0 && !users.some(followsVolumes);
     if (!mayHoldLocalData(copy) || isIrrelevantToPlacement) applyCopyEvent(draft, copy, { kind: "drop" });

@@ -12,7 +12,7 @@ import { getRequestedService, listActiveSpecs } from "../../model/release/hold.t
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { holdsAddresses, type Task, taskStates } from "../../model/task/task.ts";
-import { isChosenEmpty, isDeletedCopy, isSuperseded } from "../../model/volume/copy-state.ts";
+import { isChosenEmpty, isDeletedCopy, mayBeMounted } from "../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
@@ -88,7 +88,7 @@ export const indexes = {
     name: (volume) => volume.name,
     node: (volume) => volume.nodeId,
     host: (volume) => `${volume.hostname}/${volume.name}`,
-    superseded: (volume) => (isSuperseded(volume) ? "yes" : undefined),
+    superseded: (volume) => (mayBeMounted(volume) ? undefined : "yes"),
     unmarked: (volume) => (getMissingMark(volume) === undefined ? undefined : "yes"),
     /** Records of volumes that were deleted, or that a user has chosen and a task has yet to create. */
     absent: (volume) => (isDeletedCopy(volume) || isChosenEmpty(volume) ? "yes" : undefined),

@@ -15,11 +15,11 @@ import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
 import {
+  attractsTasks,
   getOldCopy,
   getReservation,
   getSuccessorHost,
   isDeletedCopy,
-  isOutOfUse,
 } from "../../model/volume/copy-state.ts";
 
 /**
@@ -215,7 +215,7 @@ export function getVolumeStoreBinding(
   if (report === undefined) return {};
   const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
     const copy = view.volume(volumeId(nodeId, name));
-    const hasData = copy?.content === "data" && !isOutOfUse(copy);
+    const hasData = copy?.content === "data" && attractsTasks(copy);
     const directoryId = hasData ? copy.directoryId : undefined;
     return { name, hasData, decidedAt: copy?.decidedAt ?? 0, ...(directoryId !== undefined && { directoryId }) };
   });

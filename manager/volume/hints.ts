@@ -3,12 +3,12 @@ import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
+  attractsTasks,
   getOldCopy,
   getRetirementTime,
   getSuccessorHost,
   isDeletedCopy,
   isOutdatedCopy,
-  isOutOfUse,
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
@@ -74,7 +74,7 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
   const remaining = copies.filter(mayHoldLocalData);
   const replacement = copies
-    .filter(isOutOfUse)
+    .filter((each) => !attractsTasks(each))
     .flatMap((copy) => findReplacements(view, copy).current)
     .find((copy) => getAvailability(view, copy) === "available");
   if (replacement === undefined || remaining[0] === undefined) return undefined;
@@ -82,7 +82,10 @@ export function formatSplitVolumesHint(view: View, names: readonly string[], nod
   // Copying newer files next to the selected older files would mix two points in time.
   const spares = findReplicaCopies(view, { names: remaining.map(({ name }) => name), hostname: remaining[0].hostname });
   if (spares.some((spare) => spare.copies[0].nodeId === replacement.nodeId && spare.copies.length === remaining.length))
-    return `to select all volumes on one node, run "${formatUseCommand(remaining, hostname)}" or "${formatUseCommand(copies.filter(isOutOfUse), remaining[0].hostname)}"`;
+    return `to select all volumes on one node, run "${formatUseCommand(remaining, hostname)}" or "${formatUseCommand(
+      copies.filter((each) => !attractsTasks(each)),
+      remaining[0].hostname,
+    )}"`;
   // A volume with the same name on that node belongs to another replica, and must not be overwritten.
   if (remaining.some(({ name }) => view.volume(volumeId(replacement.nodeId, name))?.content === "data"))
     return undefined;

@@ -11,11 +11,11 @@ import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
+  attractsTasks,
   getCopyState,
   isChosenCopy,
   isDeletedCopy,
   isOutdatedCopy,
-  isOutOfUse,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
@@ -142,7 +142,7 @@ export class VolumeLocator {
     if (node === undefined) return false;
     const task = { ...getNextTask(getServingService(this.#service), slot), spec: this.#spec };
     const names = getVolumeNames(task, getTemplateNode(nodeId, node));
-    if (names.some((name) => isOutOfUse(this.#view.volume(volumeId(nodeId, name))))) return false;
+    if (names.some((name) => !attractsTasks(this.#view.volume(volumeId(nodeId, name))))) return false;
     const report = this.#view.volumeReport(nodeId);
     const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
     return !isComplete || names.some(isAnonymousVolumeName);
@@ -336,7 +336,7 @@ export class VolumeLocator {
     const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
     if (known !== undefined) return known;
     const copies = this.#getCopies(source, slot)
-      .filter((copy) => !isOutOfUse(copy) && !this.#belongsToOtherService(copy))
+      .filter((copy) => attractsTasks(copy) && !this.#belongsToOtherService(copy))
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
     const mounted = { source, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };

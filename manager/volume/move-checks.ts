@@ -14,9 +14,9 @@ import { getRequestedService, getServingService } from "../../model/release/hold
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import {
+  attractsTasks,
   getOldCopy,
   getReservation,
-  isOutOfUse,
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
@@ -92,7 +92,7 @@ export function findSourceProblem(
     return "an unfinished update changes the service's volumes: complete the update or roll it back first";
   for (const name of plan.volumes) {
     const copy = view.volume(volumeId(node.id, name));
-    if (copy === undefined || isOutOfUse(copy) || getAvailability(view, copy) === "missing")
+    if (copy === undefined || !attractsTasks(copy) || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
     const users = findMountingTasks(view, copy).filter((task) => !mayShare(task, name));
     if (users.some(({ serviceId, canary }) => serviceId === service.id && canary !== undefined))

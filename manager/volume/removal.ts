@@ -3,10 +3,10 @@ import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLeftover, parseStagingName } from "../../model/operation/staging.ts";
 import {
+  attractsTasks,
   getCopyState,
   getReservation,
   isChosenCopy,
-  isOutOfUse,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
@@ -39,7 +39,7 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
   if (isDetached(view, copy)) return `no node of the swarm has this copy: to drop its record, run ${forget}`;
   const original = getRestoredVolume(name) ?? staging?.original;
   const isSpare = (original ?? staging) !== undefined || (copy.content === "empty" && !isChosenCopy(copy));
-  if (!isOutOfUse(copy) && !(isSpare && createUserLookup(view)(copy).length === 0))
+  if (attractsTasks(copy) && !(isSpare && createUserLookup(view)(copy).length === 0))
     return `it is a current copy: if its data is no longer needed, first abandon it with ${forget}`;
   if (getAvailability(view, copy) !== "available") return "the node is not ready: retry when it is back";
   if (findMountingTasks(view, copy).length > 0) return "a task still uses it: retry when that task has stopped";

@@ -8,8 +8,8 @@ import {
   getSuccessorHost,
   isDeletedCopy,
   isOutdatedCopy,
-  isRetiredCopy,
   mayHoldLocalData,
+  servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getAvailability } from "./copies.ts";
 
@@ -43,12 +43,14 @@ export function findReplicaCopies(view: View, { names, hostname }: ReplicaData):
 
 /** Returns the copies that the copy on `hostname` has replaced, directly or over several moves. */
 function listPredecessors(view: View, name: string, hostname: string): readonly Volume[] {
-  return [...view.volumesNamed(name)].filter(isRetiredCopy).filter((copy) => {
-    const { successors, current } = findReplacements(view, copy);
-    const inUse = current.filter((other) => !isRetiredCopy(other));
-    if (inUse.length > 0) return inUse.every((other) => other.hostname === hostname);
-    return [copy, ...successors].some((each) => getSuccessorHost(each) === hostname);
-  });
+  return [...view.volumesNamed(name)]
+    .filter((each) => !servesTasks(each))
+    .filter((copy) => {
+      const { successors, current } = findReplacements(view, copy);
+      const inUse = current.filter((other) => servesTasks(other));
+      if (inUse.length > 0) return inUse.every((other) => other.hostname === hostname);
+      return [copy, ...successors].some((each) => getSuccessorHost(each) === hostname);
+    });
 }
 
 /** Whether a failed move has left only some of these volumes on the copy's node. The volumes then do not match. */
@@ -84,7 +86,7 @@ export function findReplacements(
     const lastReplaced = replaced.at(-1) ?? old;
     for (const next of listNext(copy)) successors.add(next);
     // An old copy from a state backup is still out of use, so only the time shows that it was used and replaced again.
-    const isReplacedLater = isRetiredCopy(copy) && (copy.decidedAt ?? 0) > (lastReplaced.decidedAt ?? 0);
+    const isReplacedLater = !servesTasks(copy) && (copy.decidedAt ?? 0) > (lastReplaced.decidedAt ?? 0);
     if (isReplacedLater && isReported(view, copy) && listNext(lastReplaced).includes(copy)) replaced.push(copy);
   }
   // A copy in the chain may have been overwritten or removed, so a current copy also records the stores that it replaces.

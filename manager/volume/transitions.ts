@@ -4,7 +4,7 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ReportedVolume, Volume } from "../../model/cluster/volume.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { isDeletedCopy, isOutOfUse, isPermanentOldCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { attractsTasks, isDeletedCopy, isPermanentOldCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getDecisionTime, maxReplacedStores, type VolumeMark } from "../../model/volume/mark.ts";
 
 /* The only module that writes volume rows. See docs/internals/volumes.md for the transitions. */
@@ -95,7 +95,7 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "mount":
       return { ...copy, content: "mounted" };
     case "run": {
-      const decision = isOutOfUse(copy) && { decidedAt: getDecisionTime([copy], event.now), replaces: [] };
+      const decision = !attractsTasks(copy) && { decidedAt: getDecisionTime([copy], event.now), replaces: [] };
       return { ...omit(copy, ["isChosen", "isStale", "isDeleted", "isUnconfirmed", "replacedBy"]), ...decision };
     }
     case "rejoin":

@@ -101,19 +101,19 @@ const placementRules: Readonly<Record<ExistingState["kind"], { attractsTasks: bo
   reserved: { attractsTasks: false, mayBeMounted: false },
 };
 
-/** Whether no task follows this copy or waits for it. */
-export function isOutOfUse(copy: Volume | undefined): boolean {
-  return copy !== undefined && !placementRules[getExistingState(copy).kind].attractsTasks;
+/** Whether tasks follow this copy or wait for it. Nothing speaks against a copy without a record. */
+export function attractsTasks(copy: Volume | undefined): boolean {
+  return copy === undefined || placementRules[getExistingState(copy).kind].attractsTasks;
 }
 
-/** Whether the copy's node is excluded for every task that mounts a volume of this name. */
-export function isSuperseded(copy: Volume | undefined): boolean {
-  return copy !== undefined && !placementRules[getExistingState(copy).kind].mayBeMounted;
+/** If false, the copy's node is excluded for every task that mounts a volume of this name. */
+export function mayBeMounted(copy: Volume | undefined): boolean {
+  return copy === undefined || placementRules[getExistingState(copy).kind].mayBeMounted;
 }
 
-/** Whether a user or an operation has decided against this copy. */
-export function isRetiredCopy(copy: Volume): boolean {
-  return isOutOfUse(copy) || isSuperseded(copy);
+/** Whether tasks follow this copy and may mount it. False once a user or an operation has decided against the copy. */
+export function servesTasks(copy: Volume): boolean {
+  return attractsTasks(copy) && mayBeMounted(copy);
 }
 
 export function isChosenCopy(copy: Volume): boolean {
@@ -155,12 +155,12 @@ export function getSuccessorHost(copy: Volume | undefined): string | undefined {
 
 /** Returns the time up to which a retired copy received its service's writes, at the latest. */
 export function getRetirementTime(copy: Volume): Instant | undefined {
-  return isRetiredCopy(copy) ? (copy.copiedAt ?? copy.supersededAt ?? copy.decidedAt) : undefined;
+  return !servesTasks(copy) ? (copy.copiedAt ?? copy.supersededAt ?? copy.decidedAt) : undefined;
 }
 
 /** Returns whether this copy of the volume may contain node-local data, and tasks follow it. */
 export function mayHoldLocalData(copy: Volume): boolean {
-  return !isOutOfUse(copy) && (copy.content === "data" || copy.content === "mounted" || isChosenCopy(copy));
+  return attractsTasks(copy) && (copy.content === "data" || copy.content === "mounted" || isChosenCopy(copy));
 }
 
 /** Whether a failover or a restore has replaced this copy. It may have writes that no other copy has. */

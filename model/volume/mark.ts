@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { Volume } from "../cluster/volume.ts";
 import { isSame } from "../service/spec-equality.ts";
-import { getOldCopy, getReservation, getSuccessorHost, isDeletedCopy, isRetiredCopy } from "./copy-state.ts";
+import { getOldCopy, getReservation, getSuccessorHost, isDeletedCopy, servesTasks } from "./copy-state.ts";
 
 /**
  * The latest decision about a copy of a volume, as stored on the copy's node. The cluster state has the same
@@ -39,7 +39,7 @@ export function isVolumeMark(value: unknown): value is VolumeMark {
 export function getMissingMark(copy: Volume): VolumeMark | undefined {
   const { decidedAt = getOldCopy(copy)?.since, replaces, content } = copy;
   if (decidedAt === undefined || getReservation(copy) !== undefined || isDeletedCopy(copy)) return undefined;
-  const isSuperseded = isRetiredCopy(copy);
+  const isSuperseded = !servesTasks(copy);
   const replacedBy = getSuccessorHost(copy);
   if (content !== "data" && (content !== "mounted" || isSuperseded)) return undefined;
   const mark: VolumeMark = isSuperseded

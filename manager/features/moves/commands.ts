@@ -8,7 +8,7 @@ import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getOldCopy, getReservation, isSuperseded } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, mayBeMounted } from "../../../model/volume/copy-state.ts";
 import {
   type ActiveMove,
   isMoveActive,
@@ -177,7 +177,7 @@ function returnMove(draft: Draft, service: Service, move: StartingMove, error: s
   };
   for (const name of move.volumes) {
     const copy = draft.volume(volumeId(from, name));
-    if (copy !== undefined && isSuperseded(copy))
+    if (copy !== undefined && !mayBeMounted(copy))
       applyCopyEvent(draft, copy, { kind: "fail-start", serviceId: service.id });
   }
   beginReturn(draft, service, back);
@@ -322,7 +322,7 @@ function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"release
   const copy = draft.volume(id);
   // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
   // volume use`, or another move reserved it.
-  if (copy === undefined || !isSuperseded(copy) || getReservation(copy)?.by !== moveId) return done;
+  if (copy === undefined || mayBeMounted(copy) || getReservation(copy)?.by !== moveId) return done;
   // The move's other copies must stay too, even if only this volume was lost or the source comes back in between.
   const lostHost = outcome === "modified" ? findLostSource(draft, copy) : undefined;
   for (const other of listReservedTogether(draft, copy))

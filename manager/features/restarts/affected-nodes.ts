@@ -8,7 +8,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import { slotKey } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { countsAttempts, findCopyBlocker, hasDisposableData, isOldCopy } from "./rule.ts";
+import { countsAttempts, findCopyBlocker, hasDisposableData, mayReturnToUse } from "./rule.ts";
 
 /** Returns the nodes with a task for which `getLocalRestart` may have a new result, although the task is unchanged. */
 export function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): readonly NodeId[] {
@@ -59,5 +59,5 @@ function getCopiedVolumesKey(service: Service | undefined): string {
 }
 
 function getCopyKey(copy: Volume | undefined): string {
-  return `${copy !== undefined && isOldCopy(copy)} ${copy?.content === "remote"}`;
+  return `${copy !== undefined && mayReturnToUse(copy)} ${copy?.content === "remote"}`;
 }

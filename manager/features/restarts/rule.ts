@@ -16,7 +16,7 @@ import {
   mayBeRunning,
   type Task,
 } from "../../../model/task/task.ts";
-import { isDeletedCopy, isRetiredCopy } from "../../../model/volume/copy-state.ts";
+import { isDeletedCopy, servesTasks } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
 import { getFeatureTraits } from "../../store/feature-tables.ts";
@@ -78,7 +78,7 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
     const [blocker] = [service, ...sharers].flatMap((user) => findCopyBlocker(user) ?? []).sort();
     if (blocker !== undefined) return blocker;
     if ([...view.standbys()].some(({ from, volumes }) => from === nodeId && volumes.includes(name))) return "standby";
-    const hasOldCopy = copies.some((copy) => isOldCopy(copy) && view.node(copy.nodeId) !== undefined);
+    const hasOldCopy = copies.some((copy) => mayReturnToUse(copy) && view.node(copy.nodeId) !== undefined);
     if (hasOldCopy && !hasDisposableData(service)) return "oldCopy";
   }
   const writesElsewhere = Mounts.some((mount) => isDataMount(mount) && !localSources.has(mount.Source ?? ""));
@@ -94,8 +94,8 @@ export function findCopyBlocker(service: Service): RestartBlocker | undefined {
 }
 
 /** Whether `skein volume use` could bring this copy back into use. */
-export function isOldCopy(copy: Volume): boolean {
-  return isRetiredCopy(copy) && !isDeletedCopy(copy);
+export function mayReturnToUse(copy: Volume): boolean {
+  return !servesTasks(copy) && !isDeletedCopy(copy);
 }
 
 export function hasDisposableData({ spec }: Service): boolean {

@@ -11,7 +11,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { getOldCopy, getReservation, getStandbyState, isOutOfUse } from "../../../model/volume/copy-state.ts";
+import { attractsTasks, getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import {
   findService,
@@ -167,7 +167,7 @@ function phaseOut(view: View, standby: Standby, now: Instant): readonly StandbyC
 /** Whether a user has abandoned the source, and the replica has no other data yet. The copy then becomes a kept copy. */
 function isSourceForgotten(view: View, service: Service, { slot, from, volumes }: Standby): boolean {
   const copies = volumes.flatMap((name) => view.volume(volumeId(from, name)) ?? []);
-  return isNodeLost(view, from) && copies.every(isOutOfUse) && findSource(view, service, slot) === undefined;
+  return isNodeLost(view, from) && !copies.some(attractsTasks) && findSource(view, service, slot) === undefined;
 }
 
 function isCopyNeeded(

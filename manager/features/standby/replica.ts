@@ -7,7 +7,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getOldCopy, getStandbyState, isSuperseded, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, getStandbyState, mayBeMounted, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import {
   type CompleteStandby,
   isComplete,
@@ -37,7 +37,7 @@ export function findSource(view: View, service: Service, slot: number): Source |
   const [source, other] = [...new Set(nodeIds)].map(toSource).filter(({ from, volumes }) =>
     volumes.some((name) => {
       const copy = view.volume(volumeId(from, name));
-      return copy !== undefined && mayHoldLocalData(copy) && !isSuperseded(copy);
+      return copy !== undefined && mayHoldLocalData(copy) && mayBeMounted(copy);
     }),
   );
   return other === undefined ? source : undefined;

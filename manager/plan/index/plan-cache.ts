@@ -5,7 +5,7 @@ import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
-import { isSuperseded } from "../../../model/volume/copy-state.ts";
+import { mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { Draft, Write } from "../../store/draft.ts";
@@ -140,7 +140,7 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "volume":
       clusterIndex.queue.wakeVolumeUsers();
-      if (isSuperseded(write.before) !== isSuperseded(write.after)) clusterIndex.queue.wake("all");
+      if (mayBeMounted(write.before) !== mayBeMounted(write.after)) clusterIndex.queue.wake("all");
       return;
     case "volumeReport":
       clusterIndex.queue.wakeVolumeUsers();

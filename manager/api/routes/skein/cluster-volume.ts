@@ -8,14 +8,14 @@ import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import {
+  attractsTasks,
   getCopyState,
   getOldCopy,
   getReservation,
   getRetirementTime,
   isChosenCopy,
   isDeletedCopy,
-  isOutOfUse,
-  isSuperseded,
+  mayBeMounted,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
 import { listCopies } from "../../../volume/compat/unreported-copies.ts";
@@ -185,8 +185,8 @@ function convertCopies(
       AgeSeconds: Math.max(0, Math.floor(ageMs / 1_000)),
       ...(recovery !== undefined && { Recovery: recovery }),
       Content: copy.content,
-      Stale: isOutOfUse(copy) || copy.isStaging === true,
-      ...(isSuperseded(copy) && { [getReservation(copy) === undefined ? "Superseded" : "Reserved"]: true }),
+      Stale: !attractsTasks(copy) || copy.isStaging === true,
+      ...(!mayBeMounted(copy) && { [getReservation(copy) === undefined ? "Superseded" : "Reserved"]: true }),
       ...(old?.expiry !== undefined && old.keptFor === undefined && { ExpiresAt: formatRfc3339(old.expiry.at) }),
       Chosen: isChosenCopy(copy),
       ...(bytes !== undefined && { Size: bytes }),

@@ -3,9 +3,9 @@ import type { CoreCommand } from "../../../../model/cluster/command.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import {
+  attractsTasks,
   getRetirementTime,
   getSuccessorHost,
-  isOutOfUse,
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
@@ -124,7 +124,7 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
   const abandoned = listCopies(draft, context.now)
     .filter(
       (copy) =>
-        trial.touched("volume", copy.id) && (copy.id === id ? change.kind === "forgetVolume" : !isOutOfUse(copy)),
+        trial.touched("volume", copy.id) && (copy.id === id ? change.kind === "forgetVolume" : attractsTasks(copy)),
     )
     .map((copy) => `abandon ${describeCopy(copy)}, without deleting its files`);
   if (change.kind === "forgetVolume") {

@@ -7,7 +7,7 @@ import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { describeConflict, findBlocker } from "../../../../model/operation/overlap.ts";
 import type { RevertRequest } from "../../../../model/parse/volume-revert.ts";
-import { isRetiredCopy } from "../../../../model/volume/copy-state.ts";
+import { servesTasks } from "../../../../model/volume/copy-state.ts";
 import { getRestoredVolume } from "../../../../model/volume/move-protocol.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { listReachableVolumes, requireOwnData } from "../../../authz/rbac/own-data.ts";
@@ -72,7 +72,7 @@ function findRevertProblem(view: View, kept: Volume, name: string): string | und
   const { hostname, nodeId } = kept;
   if (getAvailability(view, kept) !== "available") return `node ${hostname} is not ready: retry when it is back`;
   const copy = view.volume(volumeId(nodeId, name));
-  if (copy === undefined || isRetiredCopy(copy) || isDetached(view, copy))
+  if (copy === undefined || !servesTasks(copy) || isDetached(view, copy))
     return `${hostname} does not have the current copy of volume ${name}: first move the service there, or select that node with "skein volume use"`;
   const findUsers = createUserLookup(view);
   const [mounter] = findUsers(kept);

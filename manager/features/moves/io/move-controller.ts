@@ -10,7 +10,7 @@ import {
   getOldCopy,
   getReservation,
   getStandbyState,
-  isSuperseded,
+  mayBeMounted,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
@@ -68,7 +68,7 @@ export function createMoveController(port: LeaderPort): Controller {
 
 function affectsMoves(view: IndexedView, { table, row }: Change): boolean {
   if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
-  if (table === "volume" && (isSuperseded(row) || row?.decidedAt !== undefined)) return true;
+  if (table === "volume" && (!mayBeMounted(row) || row?.decidedAt !== undefined)) return true;
   if (table !== "node" && table !== "volume" && table !== "standby") return false;
   return (
     view.has("service", "trait", "movable") ||
