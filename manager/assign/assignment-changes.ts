@@ -11,9 +11,10 @@ import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { claimsStorage, isReady, isUnconfirmed } from "../../model/task/backends.ts";
-import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
+import { claimsStorage } from "../../model/task/backends.ts";
+import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
+import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
 import { getNetworks } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -261,9 +262,10 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined) return "";
-  if (!(isReady(task) || isUnconfirmed(task) || isAwaitingPorts(task))) return claimsStorage(task) ? "storage" : "";
+  const role = getTrafficRole(task);
+  if (role === "none" || role === "draining") return claimsStorage(task) ? "storage" : "";
   const { ports, wasOpen } = task.status.closedPorts ?? {};
-  return JSON.stringify([isReady(task), isUnconfirmed(task), task.canary, getContainerDnsNames(task), ports, wasOpen]);
+  return JSON.stringify([role, task.canary, getContainerDnsNames(task), ports, wasOpen]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -3,11 +3,12 @@ import { listHostClaims } from "../../model/http/claims.ts";
 import { listIngressNodes } from "../../model/http/ingress-node.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { getRequestedService, isExcludedFromTraffic } from "../../model/release/hold.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
 import { mountsData } from "../../model/service/mount-kind.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isBackend } from "../../model/task/backends.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
+import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes, listClaimOwners } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
@@ -43,7 +44,7 @@ export function findNewlyStoppingTasks(changes: readonly AppliedChange[]): reado
 }
 
 export function isStopping(task: Task): boolean {
-  return task.status.state === "running" && !isDesiredAlive(task) && !isExcludedFromTraffic(task);
+  return getTrafficRole(task) === "draining";
 }
 
 /**

@@ -21,8 +21,8 @@ import type {
   PortItem,
   ServiceItem,
 } from "../../model/task/assignment.ts";
-import { listUnconfirmedMembers, selectBackends } from "../../model/task/backends.ts";
-import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
+import { listDnsOnlyTasks, selectBackends } from "../../model/task/backends.ts";
+import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { getNetworks, portKey } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -112,7 +112,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress);
-  const starting = toNamedTasks([...tasks.filter(isAwaitingPorts), ...listUnconfirmedMembers(service, tasks)]);
+  const starting = toNamedTasks(listDnsOnlyTasks(service, tasks));
   const restrictedNames = listRestrictedNames(service, networkId, tasks);
   return {
     kind: "service",

@@ -2,8 +2,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { isBackend } from "../../model/task/backends.ts";
-import { isAwaitingPorts } from "../../model/task/dns-names.ts";
+import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import { findProblems } from "../api/overview/problem.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
@@ -25,13 +24,13 @@ function start(options: string) {
 test("sends no traffic to an interrupted task until it is ready, but publishes its names once it has started", () => {
   const { getTask, report } = start("port=80:80");
   const { id } = getTask();
-  const getRoles = () => [isBackend(getTask()), isAwaitingPorts(getTask())];
+  const getRole = () => getTrafficRole(getTask());
   report({ state: "starting", isInterrupted: true });
-  expect(getRoles()).toEqual([false, false]);
+  expect(getRole()).toBe("none");
   report({ state: "starting", isInterrupted: true, isStarted: true });
-  expect(getRoles()).toEqual([false, true]);
+  expect(getRole()).toBe("starting");
   report({ state: "running", pid: 7 });
-  expect(getRoles()).toEqual([true, false]);
+  expect(getRole()).toBe("serving");
   expect(getTask()).toMatchObject({ id, status: { pid: 7 } });
 });
 

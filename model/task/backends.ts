@@ -4,25 +4,19 @@ import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
 import { isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
+import { getTrafficRole, wasLastRunning } from "./traffic-role.ts";
 
-/** Whether the task is able to serve requests. The planner marks the tasks of a down node as `away`. */
+/** Whether the task is able to serve requests, even if only on a preview route. */
 export function isReady(task: Task): boolean {
-  return wasLastReady(task) && task.away === undefined;
+  return isBackend(task) || getTrafficRole(task) === "preview";
 }
 
-/** Whether the task is ready and may receive load-balanced traffic. Job tasks can be backends too. */
 export function isBackend(task: Task): boolean {
-  return isReady(task) && !isExcludedFromTraffic(task);
+  return getTrafficRole(task) === "serving";
 }
 
-/**
- * Whether the task was a backend when its node went down. Standalone containers do not count, because their
- * replacements are separate services that have the same DNS names.
- */
 export function isUnconfirmed(task: Task): boolean {
-  return (
-    task.away !== undefined && wasLastReady(task) && !isExcludedFromTraffic(task) && task.spec.Runtime !== "attachment"
-  );
+  return getTrafficRole(task) === "unconfirmed";
 }
 
 /**
@@ -35,11 +29,13 @@ export function selectBackends(tasks: readonly Task[]): readonly Task[] {
   return ready.length > 0 ? ready : listUnreplacedTasks(tasks);
 }
 
-/**
- * Returns the unconfirmed tasks that are not backends, but keep their DNS records. Clients address such replicas
- * individually, such as the members of a database cluster.
- */
-export function listUnconfirmedMembers(service: Service, tasks: readonly Task[]): readonly Task[] {
+/** Returns the tasks that have DNS records, but are not among the selected backends. */
+export function listDnsOnlyTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
+  return [...tasks.filter((task) => getTrafficRole(task) === "starting"), ...listUnconfirmedMembers(service, tasks)];
+}
+
+/** Clients address some replicas individually, such as the members of a database cluster. */
+function listUnconfirmedMembers(service: Service, tasks: readonly Task[]): readonly Task[] {
   if (!tasks.some(isBackend)) return [];
   const waitsForNode = getServiceSettings(service.spec).onLost.kind !== "replace";
   return listUnreplacedTasks(tasks).filter(
@@ -71,13 +67,8 @@ function supersedes(other: Task, task: Task): boolean {
  */
 export function getHostPortState(task: Task): "ready" | "starting" | undefined {
   if (isExcludedFromTraffic(task)) return undefined;
-  if (wasLastReady(task)) return "ready";
+  if (wasLastRunning(task)) return "ready";
   return mayBeRunning(task) && isDesiredAlive(task) && task.spec.Runtime !== "attachment" ? "starting" : undefined;
-}
-
-function wasLastReady(task: Task): boolean {
-  const { state, isStopped, isInterrupted } = task.status;
-  return state === "running" && isStopped !== true && isInterrupted !== true && isDesiredAlive(task);
 }
 
 function getSlot({ slot, nodeId }: Task): number | string | undefined {

@@ -1,22 +1,9 @@
-import { isExcludedFromTraffic } from "../release/hold.ts";
 import { formatTaskName } from "../service/service.ts";
-import { isDesiredAlive, type Task } from "./task.ts";
+import type { Task } from "./task.ts";
 
 /** Returns the short container id, which Docker uses as the container's default hostname. */
 export function shortContainerId(id: string): string {
   return id.slice(0, 12);
-}
-
-/** Whether the task has DNS records but receives no load-balanced traffic yet, because it has not opened its ports. */
-export function isAwaitingPorts(task: Task): boolean {
-  const { state, isStarted, isInterrupted } = task.status;
-  return (
-    !isExcludedFromTraffic(task) &&
-    (state === "starting" || isInterrupted === true) &&
-    isStarted === true &&
-    isDesiredAlive(task) &&
-    task.away === undefined
-  );
 }
 
 /** The DNS names of the task's container, as in Docker: its name, short id and hostname. Reverse lookups return the first name. */
