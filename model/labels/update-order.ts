@@ -16,7 +16,9 @@ export function getUpdateOrder(
 ): NonNullable<UpdateConfig["Order"]> {
   const settings = getServiceSettings(spec);
   if (settings.onLost.kind === "fence") return "stop-first";
-  if (config?.Order === "start-first" || (settings.requiresAllReplicas && !keepsVolumes(spec))) return "start-first";
+  // A rollback without an order of its own must not cause downtime that the update avoids.
+  const order = config?.Order || spec.UpdateConfig?.Order;
+  if (order === "start-first" || (settings.requiresAllReplicas && !keepsVolumes(spec))) return "start-first";
   return "stop-first";
 }
 

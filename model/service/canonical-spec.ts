@@ -41,7 +41,10 @@ function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConf
     labels: sortKeys(Labels),
     mode: getMode(Mode),
     update: normalizeUpdateConfig(UpdateConfig),
-    rollback: normalizeUpdateConfig(RollbackConfig),
+    rollback: normalizeUpdateConfig({
+      ...RollbackConfig,
+      Order: RollbackConfig?.Order || UpdateConfig?.Order || "stop-first",
+    }),
   };
 }
 

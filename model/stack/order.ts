@@ -4,14 +4,13 @@ import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
 import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
 import { withStoppedLabel } from "../labels/stopped.ts";
-import { mountsData } from "../service/mount-kind.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { addReleaseDependencies } from "./release-order.ts";
 import { sortForRemoval } from "./removal-order.ts";
 import { type Handover, listHandovers } from "./route-handover.ts";
 import { listReservations, type ReservationSpec } from "./route-reservations.ts";
-import { listAuthServices, type OrderedSpec } from "./spec.ts";
+import { listAuthServices, listDataSources, type OrderedSpec } from "./spec.ts";
 
 export type DeployStep =
   /**
@@ -30,7 +29,7 @@ export type DeployStep =
 export interface OrderInput {
   readonly stack: string;
   readonly services: readonly { readonly spec: OrderedSpec; readonly dependsOn: readonly string[] }[];
-  /** All current services of the stack. */
+  /** All current services of the stack. They refer to the `host` network by its name. */
   readonly existing: readonly OrderedSpec[];
   /** The names of the existing services to remove. */
   readonly pruned: readonly string[];
@@ -50,7 +49,7 @@ export function orderDeploy(input: OrderInput): DeployOrder {
   const specs = services.map(({ spec }) => spec);
   const orphans = existing.filter(({ Name }) => pruned.includes(Name));
   const allHandovers = listHandovers(specs, existing);
-  const serving = orphans.filter((spec) => servesUntilReplaced(spec, specs, existing));
+  const serving = orphans.filter((spec) => staysUntilSuccess(spec, specs, existing, allHandovers));
   const predecessors = orphans.filter(
     (spec) => !serving.includes(spec) && allHandovers.some(({ last }) => last === spec.Name),
   );
@@ -99,21 +98,57 @@ function toRemovals(specs: readonly OrderedSpec[]): readonly DeployStep[] {
 }
 
 /**
- * Whether a pruned service should keep serving until the deploy has succeeded. That is the case if another service takes
- * over one of its hosts, as after a rename, or if a route still uses it for `forward-auth`. The service must be removed
- * first if it holds anything that its successor may need: published ports, data or reserved resources.
+ * A pruned service keeps running until the deploy has succeeded, so that a deploy that fails or is aborted has not
+ * removed it. The exceptions are a service that blocks another service, and one whose route would weaken a protected URL.
  */
-function servesUntilReplaced(
+function staysUntilSuccess(
   orphan: OrderedSpec,
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
+  handovers: readonly Handover[],
 ): boolean {
-  const { Resources } = orphan.TaskTemplate;
-  const hasReservations = Object.values(Resources?.Reservations ?? {}).some(Boolean);
-  if (mountsData(orphan.TaskTemplate) || hasReservations || (orphan.EndpointSpec?.Ports ?? []).length > 0) return false;
+  const findCurrent = ({ Name }: OrderedSpec): OrderedSpec | undefined => existing.find((spec) => spec.Name === Name);
+  if (specs.some((spec) => blocks(orphan, spec, findCurrent(spec)))) return false;
   const hosts = listHosts(orphan);
-  if (hosts.length > 0 && specs.flatMap(listHosts).some((host) => hosts.includes(host))) return true;
-  return existing.some(({ Labels }) => listAuthServices(Labels).includes(orphan.Name));
+  return (
+    specs.flatMap(listHosts).some((host) => hosts.includes(host)) ||
+    existing.some(({ Labels }) => listAuthServices(Labels).includes(orphan.Name)) ||
+    !handovers.some(({ first, last }) => first === orphan.Name || last === orphan.Name)
+  );
+}
+
+/** Whether `spec` takes over a port, data or a DNS name from the pruned service, or may need its reserved resources. */
+function blocks(orphan: OrderedSpec, spec: OrderedSpec, current: OrderedSpec | undefined): boolean {
+  const takesOver = (list: (each: OrderedSpec) => readonly string[]): boolean =>
+    list(spec).some((item) => list(orphan).includes(item) && (current === undefined || !list(current).includes(item)));
+  // The ports of a task on the host's network are unknown.
+  const mayListen = (each: OrderedSpec): boolean => usesHostNetwork(each) || listPorts(each).length > 0;
+  const hasUnknownPorts = current === undefined && [orphan, spec].some(usesHostNetwork);
+  return (
+    listPorts(orphan).some((port) => listPorts(spec).some((other) => conflicts(port, other))) ||
+    (hasUnknownPorts && [orphan, spec].every(mayListen)) ||
+    takesOver(listDataSources) ||
+    takesOver(({ TaskTemplate }) => (TaskTemplate.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases)) ||
+    [orphan, spec].every(({ TaskTemplate }) => Object.values(TaskTemplate.Resources?.Reservations ?? {}).some(Boolean))
+  );
+}
+
+function usesHostNetwork({ TaskTemplate }: OrderedSpec): boolean {
+  return TaskTemplate.Networks?.some(({ Target }) => Target === "host") === true;
+}
+
+function listPorts({ EndpointSpec, Labels }: OrderedSpec): readonly string[] {
+  return [
+    ...(EndpointSpec?.Ports ?? []).flatMap(({ Protocol = "tcp", PublishedPort }) =>
+      PublishedPort ? [`${Protocol}/${PublishedPort}`] : [],
+    ),
+    ...(Object.keys(Labels).some(isHttpLabel) ? Object.values(proxyPorts).map((port) => `route/${port}`) : []),
+  ];
+}
+
+/** Routes share the proxy's ports with each other, but not with a published port. */
+function conflicts(left: string, right: string): boolean {
+  return left.replace("route", "tcp") === right || left === right.replace("route", "tcp");
 }
 
 function listHosts({ Labels }: OrderedSpec): readonly string[] {
@@ -146,15 +181,6 @@ function addPortDependencies(
   existing: readonly OrderedSpec[],
 ): readonly string[] {
   const donors: string[] = [];
-  const listPorts = ({ EndpointSpec, Labels }: OrderedSpec): readonly string[] => [
-    ...(EndpointSpec?.Ports ?? []).flatMap(({ Protocol = "tcp", PublishedPort }) =>
-      PublishedPort ? [`${Protocol}/${PublishedPort}`] : [],
-    ),
-    ...(Object.keys(Labels).some(isHttpLabel) ? Object.values(proxyPorts).map((port) => `route/${port}`) : []),
-  ];
-  // Routes share the proxy's ports with each other, but not with a published port.
-  const conflicts = (left: string, right: string): boolean =>
-    left.replace("route", "tcp") === right || left === right.replace("route", "tcp");
   const portsAfter = new Map(specs.map((spec) => [spec.Name, listPorts(spec)]));
   for (const spec of existing) {
     const freed = listPorts(spec).filter((port) => portsAfter.get(spec.Name)?.includes(port) === false);

@@ -1,6 +1,6 @@
 import type { Labels } from "../cluster/meta.ts";
 import { parseStoredRoutes } from "../http/route.ts";
-import type { MountFields } from "../service/mount-kind.ts";
+import { isDataMount, type MountFields } from "../service/mount-kind.ts";
 
 export interface NamedLabels {
   readonly Name: string;
@@ -15,11 +15,16 @@ export interface OrderedSpec extends NamedLabels {
       readonly Mounts?: readonly MountFields[];
     };
     readonly Resources?: { readonly Reservations?: object };
-    readonly Networks?: readonly { readonly Target: string }[];
+    readonly Networks?: readonly { readonly Target: string; readonly Aliases?: readonly string[] }[];
   };
   readonly EndpointSpec?: {
     readonly Ports?: readonly { readonly Protocol?: string; readonly PublishedPort?: number }[];
   };
+}
+
+/** Returns the volumes and host paths in which a service keeps data. */
+export function listDataSources({ TaskTemplate }: OrderedSpec): readonly string[] {
+  return (TaskTemplate.ContainerSpec.Mounts ?? []).filter(isDataMount).map(({ Source = "" }) => Source);
 }
 
 /** Returns the services that the `forward-auth` labels of a service name. */

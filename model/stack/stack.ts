@@ -53,6 +53,8 @@ export interface StackPlan {
   /** The stack's services that the revision neither deploys nor removes, as of the last successful revision. */
   readonly others: readonly OtherService[];
   readonly reservations: readonly PlannedService[];
+  /** For an atomic deploy, the services as it has found them. Version 0.3 does not keep their specs. */
+  readonly prior?: readonly PriorService[];
   readonly steps: readonly DeployStep[];
   /** A rollback creates these networks again if they were pruned. */
   readonly networks: readonly NetworkSpec[];
@@ -89,6 +91,11 @@ export interface PlannedService {
   readonly isOwned?: true;
   /** The service when the revision was accepted, with the highest numbers that it had used. */
   readonly before?: { readonly id: ServiceId; readonly revision: number; readonly specVersion: number };
+}
+
+export interface PriorService extends PlannedService {
+  /** Whether the service's tasks were running this spec, and had passed their monitor period. */
+  readonly works: boolean;
 }
 
 export type OtherService = PlannedService | Pick<PlannedService, "name" | "isOwned">;

@@ -161,7 +161,7 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
     },
     ...(!isJob(spec) && {
       UpdateConfig: { ...update, ...spec.UpdateConfig },
-      RollbackConfig: { ...update, ...spec.RollbackConfig },
+      RollbackConfig: { ...update, Order: spec.UpdateConfig?.Order ?? "stop-first", ...spec.RollbackConfig },
     }),
   };
 }

@@ -115,7 +115,7 @@ function describeWaitReason(
 ): string | undefined {
   if (isTerminal({ status })) return undefined;
   if (status.isInterrupted === true)
-    return "stopped by a reboot or a restart of Docker Engine, or exited on a full disk; not ready again yet";
+    return "interrupted by an event on its node, such as a reboot; not ready again yet";
   if (away !== undefined) return `node has been down for ${formatWaitTime(now - away)}; task state is unknown`;
   if (desiredState !== "ready" || release !== undefined) return undefined;
   if (restart !== undefined && startAfter > now) {

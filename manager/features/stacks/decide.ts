@@ -2,7 +2,7 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { hasUnfinishedRelease } from "../../../model/release/hold.ts";
+import { hasUnfinishedRelease, isCanaryPhase } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
@@ -157,11 +157,15 @@ type WaitStep = DeployStep & { kind: "wait" | "verify" };
 
 function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTarget[], now: Instant): Decision {
   const { revision, plan } = deploy;
-  const awaited = listAwaited(deploy, step, written, now);
+  const required = step.kind === "verify" ? listUnverified(written, now) : listDependencies(deploy, step, written);
+  const held = required.filter(({ health }) => health.kind === "held");
+  // A pause ends the command with exit code 0, so the other services that have been written must work first.
+  const awaited = (held.length === 0 ? required : listUnverified(written, now)).filter(
+    ({ health, service }) => held.length === 0 || (health.kind !== "held" && !awaitsLaterRelease(service)),
+  );
   for (const { entry, health } of awaited) if (health.kind === "failed") return toFailure(entry.name, health);
   const [first] = awaited;
   if (first === undefined) {
-    const held = step.kind === "verify" ? written.filter(({ health }) => health.kind === "held") : [];
     if (held.length === 0) return { kind: "proceed" };
     if (revision.state !== "paused") return { kind: "mark", state: "paused" };
     return { kind: "wait", wakeAt: never, reason: `the promotion of ${formatNames(held)}` };
@@ -178,24 +182,30 @@ function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTar
   return { kind: "wait", wakeAt: Math.min(deadline, stableAt), reason: formatNames(awaited) };
 }
 
-function listAwaited(
+function listUnverified(written: readonly CheckedTarget[], now: Instant): readonly CheckedTarget[] {
+  const monitored = written.filter(({ health }) => health.kind === "running" && health.stableAt > now);
+  return [...written.filter(({ health }) => health.kind !== "running"), ...monitored];
+}
+
+/** Returns the services that block a `wait` step. A service with canary tasks blocks it until their promotion. */
+function listDependencies(
   { revision }: Deploy,
-  step: WaitStep,
+  step: DeployStep & { kind: "wait" },
   written: readonly CheckedTarget[],
-  now: Instant,
 ): readonly CheckedTarget[] {
-  const isUp = ({ kind }: Health): boolean => kind === "running" || kind === "held";
-  if (step.kind === "verify") {
-    const monitored = written.filter(({ health }) => health.kind === "running" && health.stableAt > now);
-    return [...written.filter(({ health }) => !isUp(health)), ...monitored];
-  }
   const [running, released] = [new Set(step.running), new Set(step.released)];
   return written.filter(({ entry, service, health }) => {
-    if (isUp(health)) return false;
+    if (health.kind === "running") return false;
     // The bad version may be the reason why an unchanged dependency is down.
     if (running.has(entry.name)) return revision.kind !== "rollback" || entry.effect !== "keep";
-    return released.has(entry.name) && hasUnfinishedRelease(service);
+    const hold = service.updateStatus?.hold;
+    return released.has(entry.name) && (hasUnfinishedRelease(service) || (hold !== undefined && isCanaryPhase(hold)));
   });
+}
+
+/** Such a rollout cannot start before a later step of the revision. */
+function awaitsLaterRelease({ updateStatus }: ConfiguredService): boolean {
+  return updateStatus?.hold?.hasSucceeded === true && !isCanaryPhase(updateStatus.hold);
 }
 
 function hasOwnTimeout({ service }: Target): boolean {

@@ -96,6 +96,57 @@ describe("order", () => {
     expect(cluster.states).toEqual(["succeeded", "succeeded"]);
   });
 
+  describe.each([
+    ["depends on it", "", "after=web"],
+    ["waits for its release command", "skein.release.command=migrate", ""],
+  ])("with a canary, a service that %s", (_, web, worker) => {
+    const file = (tag: number) => ({
+      web: `image=app:${tag} skein.canary=1 ${web}`,
+      worker: `image=app:${tag} ${worker}`,
+    });
+    beforeEach(async () => {
+      await cluster.deploy({ ...file(1), old: "" });
+      await cluster.deploy(file(2), { Prune: true });
+      await cluster.wait(700);
+    });
+
+    test("waits for the promotion, and so does pruning", async () => {
+      expect([cluster.states[1], cluster.runningImages]).toEqual(["paused", ["app:1", "app:1", "app:2", "old:1"]]);
+      cluster.world.mustRun({ kind: "promoteService", id: cluster.getService("web").id, force: false });
+      await cluster.wait(30);
+      expect([cluster.states[1], cluster.runningImages]).toEqual(["succeeded", ["app:2", "app:2"]]);
+    });
+
+    test("is not restarted by a stack rollback", async () => {
+      const tasks = cluster.runningTasks.filter(({ canary }) => canary === undefined);
+      await cluster.admin.rollBack();
+      await cluster.finish();
+      expect([cluster.states.at(-1), cluster.runningTasks]).toEqual(["succeeded", tasks]);
+    });
+  });
+
+  test("does not pause for a canary while another service is about to fail", async () => {
+    const file = (tag: string) => ({
+      web: `image=web:${tag.length} skein.canary=1`,
+      api: `image=api:${tag}`,
+      worker: "after=web",
+    });
+    await cluster.deploy(file("1"));
+    await cluster.deploy(file("bad"));
+    expect(cluster.states).toEqual(["succeeded", "failed"]);
+  });
+
+  test.each([
+    ["", "", true],
+    ["volume=shop_a:/data port=81:80", "volume=shop_b:/data port=82:80", true],
+    ["volume=shop_a:/data", "volume=shop_a:/data", false],
+    ["port=81:80", "port=81:80", false],
+  ])("with %j pruned and %j added, keeps the old service during the deploy: %s", async (old, added, isKept) => {
+    await cluster.deploy({ old });
+    await cluster.deploy({ added: `${added} image=added:bad` }, { Prune: true });
+    expect(cluster.runningImages.includes("old:1")).toBe(isKept);
+  });
+
   test.each([
     ["missing", "crash-loop", 40],
     ["bad", "crash-loop", 100],

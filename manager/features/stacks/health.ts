@@ -4,11 +4,12 @@ import type { View } from "../../../model/cluster/view.ts";
 import { parseStoredRoutes } from "../../../model/http/route.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
-import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
+import { getReportedUpdateState, getServingService, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
-import { describeTaskFailure } from "../../../model/service/update-failure.ts";
+import { describeTaskFailure, type UpdateFailure } from "../../../model/service/update-failure.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareByAge,
@@ -56,24 +57,47 @@ export interface Failed {
 const planningGraceMs = 1_000;
 
 export function evaluateHealth(view: View, service: ConfiguredService): Health {
-  const all = [...view.tasksOfService(service.id)];
-  if (isStopped(service.spec)) {
-    const isStopping = all.some((task) => task.run === undefined && mayBeRunning(task));
-    return isStopping ? { kind: "starting", message: "its tasks are stopping" } : { kind: "running", stableAt: 0 };
-  }
-  // A deploy does not wait for the next run of a scheduled job.
-  if (service.runs !== undefined) return { kind: "running", stableAt: 0 };
+  if (isStopped(service.spec) || service.runs !== undefined) return evaluateReplicas(view, service);
   const status = service.updateStatus;
   if (status?.hold?.phase === "canary_ready") return { kind: "held" };
   const failure = findUpdateFailure(service);
   if (failure !== undefined) return failure;
   if (status?.hold !== undefined) return { kind: "starting", message: status.message };
-  const tasks = all.filter((task) => isCurrentReplica(view, service, task)).sort(compareByAge);
-  const health = evaluateSlots(service, [...Map.groupBy(tasks, ({ slot, nodeId }) => slot || nodeId).values()]);
+  const health = evaluateReplicas(view, service);
   if (status?.state !== "updating" && status?.state !== "rollback_started") return health;
-  const replacements = tasks.filter(({ byUpdate, restart }) => byUpdate === true && restart === undefined);
+  const replacements = listCurrentReplicas(view, service).filter(
+    ({ byUpdate, restart }) => byUpdate === true && restart === undefined,
+  );
   const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
   return { kind: "starting", message: status.message, ...(health.kind === "starting" && health), progressAt };
+}
+
+/**
+ * Evaluates only the tasks, whatever the state of the update is. An update stays paused even if its tasks recover, and
+ * the replicas of a held update keep the previous spec.
+ */
+export function evaluateReplicas(view: View, requested: ConfiguredService): Health {
+  const service = getServingService(requested);
+  if (isStopped(service.spec)) {
+    const isStopping = [...view.tasksOfService(service.id)].some(
+      (task) => task.run === undefined && mayBeRunning(task),
+    );
+    return isStopping ? { kind: "starting", message: "its tasks are stopping" } : { kind: "running", stableAt: 0 };
+  }
+  // A deploy does not wait for the next run of a scheduled job.
+  if (service.runs !== undefined) return { kind: "running", stableAt: 0 };
+  return evaluateSlots(service, groupBySlot(listCurrentReplicas(view, service)));
+}
+
+/** Returns the replicas that have the service's spec, oldest first. */
+export function listCurrentReplicas(view: View, service: ConfiguredService): readonly Task[] {
+  return [...view.tasksOfService(service.id)]
+    .filter((task) => isCurrentReplica(view, service, task))
+    .sort(compareByAge);
+}
+
+function groupBySlot(tasks: readonly Task[]): readonly (readonly Task[])[] {
+  return [...Map.groupBy(tasks, ({ slot, nodeId }) => slot || nodeId).values()];
 }
 
 /** Returns the reason why an update or rollback of the service is paused. */
@@ -86,17 +110,26 @@ export function findUpdateFailure({ updateStatus: status, spec }: ConfiguredServ
   return {
     kind: "failed",
     cause: isRelease ? "release" : "update",
-    message: `${state === "paused" ? "update" : "rollback"} paused: ${message}`,
+    message: `${state === "paused" ? "update" : "rollback"} paused: ${describeUpdateFailure(message, failure)}`,
     taskId: hold?.phase === "release_failed" ? hold.releaseTaskId : failure?.taskId,
   };
+}
+
+/** Docker's message for a failed task has its ID, but not its error. Further remarks follow a semicolon. */
+export function describeUpdateFailure(message: string, failure: UpdateFailure | undefined): string {
+  return failure === undefined
+    ? message
+    : message.replace(
+        /^[^;]* due to failure or early termination of task [^;]+/,
+        () => `a new task failed: ${failure.cause}`,
+      );
 }
 
 /** Whether a replica has stopped without finishing its work, and the restart policy has not replaced it. */
 export function hasAbandonedReplica(view: View, service: ConfiguredService): boolean {
   const { spec } = service;
   if (isJob(spec) || isStopped(spec) || alwaysRestarts(service)) return false;
-  const tasks = [...view.tasksOfService(service.id)].filter((task) => isCurrentReplica(view, service, task));
-  return [...Map.groupBy(tasks.sort(compareByAge), ({ slot, nodeId }) => slot || nodeId).values()].some((slotTasks) => {
+  return groupBySlot(listCurrentReplicas(view, service)).some((slotTasks) => {
     const last = slotTasks.at(-1);
     if (last === undefined || slotTasks.some(isLive)) return false;
     if (last.status.state === "complete") return isServer(service, last);
@@ -152,12 +185,16 @@ function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Healt
   if (isJob(spec) && tasks.some(({ status }) => status.state === "complete")) return { kind: "running", stableAt: 0 };
   const live = tasks.findLast(isLive);
   if (live === undefined) return evaluateEndedSlot(service, tasks.at(-1));
-  const ready = tasks.filter((task) => isRunning(task) && getClosedPorts(service, task) === undefined);
+  const ready = tasks.filter(
+    (task) => isRunning(task) && !failsReadyCheck(task) && getClosedPorts(service, task) === undefined,
+  );
   const confirmed = ready.find(({ away }) => away === undefined);
   if (confirmed !== undefined) return { kind: "running", stableAt: getStableAt(confirmed, tasks, spec.UpdateConfig) };
   if (ready.length > 0) return { kind: "running", stableAt: 0, isOnDownNode: true };
   const closed = getClosedPorts(service, live);
   if (closed?.isOverdue === true) return toTaskFailure(live, describeClosedPorts(closed));
+  if (isRunning(live) && failsReadyCheck(live))
+    return { kind: "starting", message: `its ready check fails: ${live.status.checks?.ready?.output}` };
   const crash = findCrash(live, tasks);
   const message = live.status.error ?? (closed && describeClosedPorts(closed)) ?? crash?.error ?? "";
   return { kind: "starting", message, ...(crash && { crash }) };

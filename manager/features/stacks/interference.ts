@@ -2,7 +2,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
-import { type Failed, findUpdateFailure } from "./health.ts";
+import { describeUpdateFailure, type Failed, findUpdateFailure } from "./health.ts";
 import { type Deploy, findStackService, getSpec } from "./history.ts";
 import { isOnSpec } from "./recorded-spec.ts";
 
@@ -14,12 +14,13 @@ export function checkWrittenService(view: View, entry: PlannedService, service: 
   const rollback = getAutomaticRollback(service);
   // The service's history omits large specs.
   const failedSpec = service.revisions?.find(({ number }) => number === rollback?.revision)?.spec;
-  if (rollback === undefined || (failedSpec !== undefined && !isOnSpec(view, failedSpec, spec))) return modified;
+  if (rollback === undefined || (failedSpec !== undefined && !isOnSpec(view, failedSpec, spec)))
+    return checkPendingService(view, entry, service) ?? modified("another client changed it or rolled it back");
   return (
     findUpdateFailure(service) ?? {
       kind: "failed",
       cause: rollback.stage === "release" ? "release" : "update",
-      message: `the update failed and was rolled back: ${service.updateStatus?.message ?? rollback.cause}`,
+      message: `the update failed and was rolled back: ${describeUpdateFailure(service.updateStatus?.message ?? rollback.cause, rollback)}`,
       taskId: rollback.taskId,
     }
   );
@@ -29,7 +30,9 @@ export function checkWrittenService(view: View, entry: PlannedService, service: 
 export function checkPendingService(view: View, entry: PlannedService, service: ConfiguredService): Failed | undefined {
   const { revision = 0, specVersion = 0 } = entry.before ?? {};
   const isNewer = (service.revision?.number ?? 1) > revision && service.specVersion > specVersion;
-  return isNewer && !isOnSpec(view, service.spec, getSpec(view, entry)) ? modified : undefined;
+  return isNewer && !isOnSpec(view, service.spec, getSpec(view, entry))
+    ? modified("another client updated it")
+    : undefined;
 }
 
 /** Whether a user has updated the service after the revision was accepted, as opposed to rolling the service back. */
@@ -38,8 +41,6 @@ export function hasNewerVersion(view: View, { stack, plan }: Deploy, name: strin
   return entry !== undefined && service !== undefined && checkPendingService(view, entry, service) !== undefined;
 }
 
-const modified: Failed = {
-  kind: "failed",
-  cause: "modified",
-  message: "another client updated it or rolled it back during the deploy",
-};
+function modified(event: string): Failed {
+  return { kind: "failed", cause: "modified", message: `${event} during the deploy` };
+}

@@ -212,8 +212,7 @@ describe("atomic deploy", () => {
     cluster.updateService("api", "image=api:hang");
     cluster.world.mustRun({ kind: "removeService", id: cluster.getService("old").id });
     await cluster.wait(10);
-    const { Warnings } = await cluster.deploy({ api: "", db: "image=db:7", web: "image=web:bad" }, { Atomic: true });
-    expect(Warnings).toEqual([expect.stringContaining("undoes a manual change: service shop_api")]);
+    await cluster.deploy({ api: "", db: "image=db:7", web: "image=web:bad" }, { Atomic: true });
     expect(cluster.runningImages).toEqual(["api:1", "db:7", "web:7"]);
     expect(await cluster.admin.listRevisions()).toMatchObject([{}, { Kind: "import" }, {}, { RollbackTo: 2 }]);
   });

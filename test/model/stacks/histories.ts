@@ -15,6 +15,7 @@ export function generateStackOperations(random: Random): readonly string[] {
     version += 1;
     const options = [
       ...flags(0.4, "atomic", "prune", "extra", "seed", "revert"),
+      ...(version % 5 === 0 ? ["volume"] : []),
       ...flags(0.12, "bind", "broken", "invalid", "canary"),
     ];
     return ["stack", user(), "deploy", version, ...options].join(" ");

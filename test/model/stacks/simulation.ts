@@ -2,10 +2,10 @@ import { SkeinError } from "../../../base/error.ts";
 import { deployer, StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Change } from "../../../model/cluster/view.ts";
-import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
+import { getRequestedService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
-import { findUnfinishedRevision, type StackRevision } from "../../../model/stack/stack.ts";
+import { findUnfinishedRevision, getPlanId, type StackRevision } from "../../../model/stack/stack.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
@@ -39,6 +39,10 @@ class StackSimulation {
   readonly #releases = new Map<string, string>();
   /** The revisions that have succeeded, including those that the history has dropped. */
   readonly #successes = new Set<number>();
+  /** The latest revision that has replaced the database's task. */
+  #changedData = 0;
+  /** For each atomic deploy, the versions of the services when it was requested. */
+  readonly #prior = new Map<number, Expectation>();
 
   constructor({ reached = new Set(), ...options }: SimulationOptions) {
     this.#reached = reached;
@@ -67,7 +71,15 @@ class StackSimulation {
       Prune: flags.includes("prune"),
       Secrets: [client.toFile("shop_key", version)],
     };
-    const number = await this.#request((DryRun) => client.deploy(file, { ...options, DryRun }));
+    const number = await this.#request(async (DryRun) => {
+      const prior = this.#listVersions();
+      const response = await client.deploy(file, { ...options, DryRun });
+      const { Revision, Changes } = response;
+      if (Revision === undefined) return response;
+      if (!this.#prior.has(Revision)) this.#prior.set(Revision, prior);
+      if (Changes.some(({ Name, Effect }) => Name === "shop_db" && Effect === "restart")) this.#changedData = Revision;
+      return response;
+    });
     const names = Object.keys(file).flatMap((key) => (key === "db" ? [] : [`shop_${key}`]));
     if (number !== undefined)
       this.#expected.set(number, new Map(names.map((name) => [name, [`app:${version} ${version}`]])));
@@ -130,6 +142,7 @@ class StackSimulation {
         "two revisions are in progress",
       );
       for (const revision of revisions) this.#track(revision);
+      this.#checkAutomaticRollback(revisions, changes);
       if (revisions.at(-1)?.by === deployer.name) this.#checkDeployerStep(changes);
     }
   }
@@ -138,7 +151,14 @@ class StackSimulation {
     this.#reached.add(`${kind} ${state}`);
     if (rolledBackBy !== undefined) this.#reached.add("atomic rollback");
     const restored = this.#expected.get(rollbackTo);
-    if (restored !== undefined) this.#expected.set(number, restored);
+    // An automatic rollback may also return to the versions from just before the failed deploy.
+    const prior = this.#prior.get(number);
+    if (rolledBackBy !== undefined && prior !== undefined) this.#prior.set(rolledBackBy, prior);
+    if (restored !== undefined)
+      this.#expected.set(
+        number,
+        new Map([...restored].map(([name, all]) => [name, [...all, ...(prior?.get(name) ?? [])]])),
+      );
     if (state !== "succeeded") this.#successes.delete(number);
     else if (!this.#successes.has(number)) {
       if (kind === "import") this.#expectImport(number);
@@ -158,6 +178,16 @@ class StackSimulation {
     this.#expected.set(number, new Map(entries));
   }
 
+  /** Includes the previous spec, which the replicas of a held update still run. */
+  #listVersions(): Expectation {
+    return new Map(
+      [...this.#state.services()].map((service) => [
+        service.spec.Name,
+        listActiveSpecs(service).map(({ TaskTemplate }) => this.#getVersion(TaskTemplate)),
+      ]),
+    );
+  }
+
   #getVersion({ ContainerSpec: { Image, Secrets = [] } }: TaskSpec): string {
     return `${Image} ${atob(this.#state.get("secret", Secrets[0]?.SecretID ?? "")?.spec.Data ?? "")}`;
   }
@@ -172,6 +202,30 @@ class StackSimulation {
         `revision ${number} has succeeded, but ${name} does not run ${versions.join(" or ")}`,
       );
     }
+  }
+
+  /** A rollback's specs are stored in the entry that starts it, so that entry shows what the rollback is going to restart. */
+  #checkAutomaticRollback(revisions: readonly StackRevision[], changes: readonly Change[]): void {
+    const [failed, rollback] = [revisions.at(-2), revisions.at(-1)];
+    const db = this.#state.serviceByName("shop_db");
+    const planId = getPlanId("shop", rollback?.number ?? 0);
+    if (db === undefined || failed?.rolledBackBy === undefined || this.#state.stackPlan(planId) !== undefined) return;
+    const describe = ({ ContainerSpec: { Image, Mounts = [] } }: TaskSpec): string =>
+      `${Image} on ${Mounts[0]?.Source}`;
+    const version = describe(getRequestedService(db).spec.TaskTemplate);
+    const isHealthy = this.#state
+      .tasksOfService(db.id)
+      .some((task) => isRunning(task) && describe(task.spec) === version);
+    if (!isHealthy || failed.failure?.Service === "shop_db") return;
+    const plan = changes.flatMap(({ table, id, row }) => (table === "stackPlan" && id === planId ? (row ?? []) : []));
+    const specId = plan[0]?.services.find(({ name }) => name === "shop_db")?.specId;
+    const added = changes.flatMap(({ table, id, row }) => (table === "stackSpec" && id === specId ? (row ?? []) : []));
+    const restored = (added[0] ?? this.#state.stackSpec(specId ?? ""))?.spec.TaskTemplate;
+    if (failed.number === this.#changedData) this.#reached.add("atomic rollback after a change of the database");
+    assertInvariant(
+      restored === undefined || describe(restored) === version,
+      `an automatic rollback restarts the healthy ${version} as ${restored && describe(restored)}`,
+    );
   }
 
   #checkRelease({ id, serviceName, spec }: Task): void {
@@ -200,7 +254,7 @@ function createFile(user: string, version: string, flags: readonly string[]): St
   const app = `image=app:${version} secret=shop_key env=AUTHOR=${user} ${when("revert", "onfail=rollback")}`;
   const release = `skein.release.command=${when("broken", "false") || "migrate"}`;
   return {
-    db: `image=db:${Math.floor(Number(version) / 3)} volume=shop_data:/data`,
+    db: `image=db:${Math.floor(Number(version) / 3)} volume=shop_data${when("volume", "2")}:/data`,
     web: `${app} after=db replicas=2 ${release} ${when("canary", "skein.canary=1")}`,
     worker: `${app} ${when("bind", "bind")} ${when("invalid", "network=missing")}`,
     ...(flags.includes("extra") && { extra: `${app} global ${when("seed", "skein.release.command=seed")}` }),

@@ -31,6 +31,14 @@ test.each(starts)("upholds the invariants of stack revisions, starting from seed
   if (start === 0) expect([...reached]).toEqual(expect.arrayContaining(situations));
 });
 
+test.each(["3", "1 volume"])("keeps the database when the atomic deploy of version %s fails", async (version) => {
+  const progress = Array.from({ length: 5 }, () => ["work", "wait 6000"]).flat();
+  const lines = ["stack admin deploy 0", ...progress, `stack admin deploy ${version} atomic broken`, ...progress];
+  const reached = new Set<string>();
+  expect(await findStackViolation(lines, { reached })).toBeUndefined();
+  expect(reached).toContain("atomic rollback after a change of the database");
+});
+
 test("finishes a manual update that interrupts a deploy with two release commands", async () => {
   expect(await findStackViolation(generateStackOperations(new Random(78)), {})).toBeUndefined();
 });

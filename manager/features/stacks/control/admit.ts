@@ -11,6 +11,7 @@ import {
 } from "../../../../model/stack/stack.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../../store/entry-size.ts";
+import { findBaseline, listPriorStates } from "../baseline.ts";
 import { evaluateHealth } from "../health.ts";
 import {
   type Deploy,
@@ -21,7 +22,6 @@ import {
   listServices,
   listWrittenNames,
 } from "../history.ts";
-import { findBaseline } from "../manual-changes.ts";
 import { type CheckResult, checkProposal, type Proposal } from "./check.ts";
 import { type PlanContents, PlanRecorder } from "./record.ts";
 import type { Actor } from "./request.ts";
@@ -77,9 +77,10 @@ function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
   const { id: stack, rollbackTo } = proposal;
   const checked = checkProposal(draft, proposal, actor);
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
-  const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack);
+  const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack, actor.context.now);
   const imported = baseline?.needsImport === true ? recorder.recordImport(baseline) : undefined;
-  const contents = recorder.recordRevision(checked, imported);
+  const prior = proposal.isAtomic === true && recorder.recordPrior(listPriorStates(draft, stack, actor.context.now));
+  const contents = { ...recorder.recordRevision(checked, imported), ...(prior && { prior }) };
   const response = {
     Unchanged: false,
     ...(rollbackTo !== undefined && { RollbackTo: rollbackTo }),
@@ -97,6 +98,7 @@ function hasHistory(draft: Draft, stack: string): boolean {
 function isDeployed(draft: Draft, { proposal, checked, contents, imported }: Candidate, { context }: Actor): boolean {
   if (checked.changes.some(({ Effect }) => Effect !== "keep")) return false;
   const success = findLastSuccess(draft, proposal.id);
+  if (success === undefined && hasHistory(draft, proposal.id)) return false;
   const recorded = imported?.services ?? (success && listRecordedServices(success.plan));
   const recordedIds = new Set(recorded?.map(({ specId }) => specId));
   if (hasHistory(draft, proposal.id) && contents.services.some(({ specId }) => !recordedIds.has(specId))) return false;

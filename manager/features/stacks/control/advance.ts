@@ -7,13 +7,13 @@ import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
 import { evaluateHealth, type Health } from "../health.ts";
-import { type Deploy, findFallback, findStackService, getDeploy, listDeploys } from "../history.ts";
-import { hasNewerVersion } from "../interference.ts";
-import { admit, countBytes } from "./admit.ts";
+import { type Deploy, findStackService, getDeploy } from "../history.ts";
+import { countBytes } from "./admit.ts";
+import { rollBackAutomatically } from "./automatic-rollback.ts";
 import { hasFreedPorts } from "./freed-ports.ts";
 import { type Actor, attempt, toActor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects } from "./retention.ts";
-import { proposeRollback, toRequestedService } from "./rollback.ts";
+import { toRequestedService } from "./rollback.ts";
 import { applyStep } from "./steps.ts";
 
 /** Leaves room in the Raft entry for the tasks that the planner adds. */
@@ -121,12 +121,14 @@ export function endRevision(draft: Draft, deploy: Deploy, { state, error, failur
       state,
       error: `see revision ${revision.number}: ${revision.error}`,
     });
+  // The rollback comes first, because the files of its specs are then no longer unused.
+  const rollbackWarnings = state === "failed" ? rollBackAutomatically(draft, { ...deploy, revision }, actor) : [];
   const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
   const { removed, warnings } = removeObjects(draft, unused, actor);
   const laterWarnings = [
     ...warnings,
     ...(state === "succeeded" ? listToleratedProblems(draft, deploy) : []),
-    ...(state === "failed" && revision.isAtomic === true ? rollBack(draft, { ...deploy, revision }, actor) : []),
+    ...rollbackWarnings,
   ];
   if (removed.length + laterWarnings.length > 0)
     draft.put("stackPlan", { ...plan, removed: [...(plan.removed ?? []), ...removed], laterWarnings });
@@ -144,25 +146,4 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
     const isOnDownNode = health.kind === "running" && health.isOnDownNode === true;
     return isOnDownNode ? [`service ${name} may not be running, because the node of a task is down`] : [];
   });
-}
-
-/** Starts the rollback of a failed atomic deploy, with the permissions of its author. Returns warnings. */
-function rollBack(draft: Draft, deploy: Deploy, actor: Actor): readonly string[] {
-  const { stack, revision } = deploy;
-  const target = findFallback(listDeploys(draft, stack));
-  if (target === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
-  const [to, { failure }] = [target.revision.number, revision];
-  // The other client's update is newer than this revision, and may be the fix for it.
-  if (failure?.Cause === "modified" && hasNewerVersion(draft, deploy, failure.Service))
-    return [`stack ${stack} was not rolled back, because that would undo the newer update of ${failure.Service}`];
-  const nested = createDraft(draft);
-  const [{ grantId }, message] = [deploy.plan, `revision ${revision.number} failed`];
-  const request = { id: stack, to, isAutomatic: true, message, ...(grantId && { grantId }) };
-  const result = attempt(() => admit(nested, proposeRollback(nested, request, actor), actor));
-  if (result instanceof SkeinError) return [`failed to roll back stack ${stack} to revision ${to}: ${result.message}`];
-  if (result.isPartial === true) return [`stack ${stack} was not rolled back: run "skein stack rollback ${stack}"`];
-  mergeDraft(draft, nested);
-  const { Revision, Warnings } = result.response;
-  if (Revision !== undefined) putRevision(draft, stack, { ...revision, rolledBackBy: Revision });
-  return Warnings;
 }

@@ -12,18 +12,24 @@ import { listRevisions } from "../../../../model/service/revision.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
-import type { OtherService, PlannedService, StackPlan, StackSpec } from "../../../../model/stack/stack.ts";
+import type {
+  OtherService,
+  PlannedService,
+  PriorService,
+  StackPlan,
+  StackSpec,
+} from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
+import type { Baseline, PriorState } from "../baseline.ts";
 import { findLastSuccess, listDeploys, listRecordedServices } from "../history.ts";
-import type { Baseline } from "../manual-changes.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
 import type { CheckedService, CheckResult } from "./check.ts";
 
 export type PlanContents = Pick<
   StackPlan,
-  "services" | "others" | "reservations" | "steps" | "networks" | "registryAuths"
+  "services" | "others" | "reservations" | "steps" | "networks" | "registryAuths" | "prior"
 >;
 
 /** Builds the contents of revisions, and collects the specs that no stored revision has yet. */
@@ -49,7 +55,7 @@ export class PlanRecorder {
     const registryAuths = [...new Set([...keptAuths, ...listAuths(adopted)])];
     const recorded = adopted.map(
       ({ spec, composeFile, registryAuth }): PlannedService => ({
-        ...this.#recordSpec(spec),
+        ...this.recordSpec(spec),
         dependsOn: spec.Labels[dependsOnLabel]?.split(",").map((key) => `${this.#stack}_${key}`) ?? [],
         ...(registryAuth !== undefined && { auth: registryAuths.indexOf(registryAuth) }),
         ...(composeFile && { extensionLabels: composeFile.extensionLabels }),
@@ -86,11 +92,19 @@ export class PlanRecorder {
         const entry = known.get(name);
         return entry ? omit(entry, ["auth", "before"]) : { name, ...(ownedNames.has(name) && { isOwned: true }) };
       }),
-      reservations: checked.reservations.map((spec) => this.#recordSpec(spec)),
+      reservations: checked.reservations.map((spec) => this.recordSpec(spec)),
       steps: checked.steps,
       networks: this.#listNetworks([...checked.services.map(({ after }) => after), ...checked.others]),
       registryAuths,
     };
+  }
+
+  recordPrior(states: readonly PriorState[]): readonly PriorService[] {
+    return states.map(({ service: { composeFile }, spec, works }) => ({
+      ...this.recordSpec(spec),
+      ...(composeFile && { extensionLabels: composeFile.extensionLabels }),
+      works,
+    }));
   }
 
   #recordService({ requested, before, after, change }: CheckedService, auths: readonly string[]): PlannedService {
@@ -99,7 +113,7 @@ export class PlanRecorder {
     const stored = isStopped(after.spec) && !isStopped(spec) ? withStoppedLabel(after.spec, false) : after.spec;
     return {
       // The stored spec has the digest that an unresolved tag keeps. An autoscaler's replica count is not recorded.
-      ...this.#recordSpec(parseAutoscale(spec) === undefined ? stored : { ...stored, Mode: spec.Mode }),
+      ...this.recordSpec(parseAutoscale(spec) === undefined ? stored : { ...stored, Mode: spec.Mode }),
       effect: change.Effect,
       dependsOn,
       ...(registryAuth !== undefined && { auth: auths.indexOf(registryAuth) }),
@@ -108,7 +122,7 @@ export class PlanRecorder {
     };
   }
 
-  #recordSpec(stored: ServiceSpec): PlannedService {
+  recordSpec(stored: ServiceSpec): PlannedService {
     const spec = toRecordedSpec(this.#view, stored);
     const known = this.#specsByName.get(spec.Name) ?? [];
     let row = known.find((other) => isSame(other.spec, spec)) ?? known.find((other) => isEquivalent(other.spec, spec));

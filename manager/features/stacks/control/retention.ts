@@ -68,7 +68,11 @@ function countHistoryBytes(draft: Draft, deploys: readonly Deploy[]): number {
 }
 
 function listSpecIds(deploys: readonly Deploy[]): ReadonlySet<string> {
-  const entries = deploys.flatMap(({ plan }) => [...listRecordedServices(plan), ...plan.reservations]);
+  const entries = deploys.flatMap(({ plan }) => [
+    ...listRecordedServices(plan),
+    ...plan.reservations,
+    ...(plan.prior ?? []),
+  ]);
   return new Set(entries.map(({ specId }) => specId));
 }
 

@@ -32,12 +32,14 @@ import type { Actor, RequestedService, RequestOptions } from "./request.ts";
 export interface RollbackRequest extends RequestOptions {
   readonly to?: number;
   readonly isAutomatic?: boolean;
+  /** Replaces the stored contents of revision `to`. */
+  readonly target?: Deploy;
 }
 
 /** Turns a rollback into a request for the target's specs, which is then checked like a deploy by the same user. */
 export function proposeRollback(draft: Draft, request: RollbackRequest, actor: Actor): Proposal {
   const { id: stack } = request;
-  const target = requireTarget(draft, request);
+  const target = request.target ?? requireTarget(draft, request);
   const { plan, revision } = target;
   const entries = listRecordedServices(plan);
   const deploys = listDeploys(draft, stack);

@@ -6,7 +6,7 @@ import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { listDeploys, listServices } from "../history.ts";
-import { findBaseline, listDroppedRouteLabels, listManualChanges } from "../manual-changes.ts";
+import { listDroppedRouteLabels } from "../manual-changes.ts";
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
@@ -45,13 +45,14 @@ function tagImages(draft: Draft, { id: stack, services }: Proposal, actor: Actor
 }
 
 function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
-  const { id, services, pruneExcept, isAtomic } = request;
+  const { id, services, pruneExcept } = request;
   const keptNames = new Set([...services.map(({ spec }) => spec.Name), ...(pruneExcept?.Services ?? [])]);
   const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
-  const changes = isAtomic === true ? listManualChanges(draft, id, findBaseline(draft, id).kept) : [];
-  const warnings = changes.map((change) => `if this deploy fails, its rollback undoes a manual change: ${change}`);
-  const specs = services.map(({ spec }) => spec);
-  warnings.push(...listDroppedRouteLabels(draft, id, specs));
+  const warnings = listDroppedRouteLabels(
+    draft,
+    id,
+    services.map(({ spec }) => spec),
+  );
   const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
   return { ...request, pruned, warnings: [...request.warnings, ...warnings] };
 }

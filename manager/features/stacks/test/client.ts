@@ -89,7 +89,11 @@ export class StackClient {
       return {
         Spec: {
           ...spec,
-          TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...bind } },
+          TaskTemplate: {
+            ...spec.TaskTemplate,
+            Networks: (spec.TaskTemplate.Networks ?? []).map(({ Target }) => ({ Target, Aliases: [key] })),
+            ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...bind },
+          },
         },
         DependsOn: options.flatMap((option) =>
           option.startsWith("after=") ? [option.replace("after=", `${stack}_`)] : [],

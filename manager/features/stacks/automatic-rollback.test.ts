@@ -1,0 +1,126 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import type { StackFile } from "./test/client.ts";
+import { StackCluster } from "./test/cluster.ts";
+
+let cluster: StackCluster;
+beforeEach(() => {
+  cluster = new StackCluster();
+});
+
+const data = "volume=shop_data:/data";
+const failing = "skein.release.command=false";
+
+/** Returns the warnings of the failed revision. */
+async function failAtomically(file: StackFile, options = {}): Promise<string> {
+  const { Revision = 0 } = await cluster.deploy(file, { Atomic: true, ...options });
+  const { State, Warnings } = await cluster.admin.inspect(Revision);
+  expect([State, cluster.states.at(-1)]).toEqual(["failed", "succeeded"]);
+  return Warnings.join("\n");
+}
+
+const findTask = (key: string) => cluster.runningTasks.find(({ serviceName }) => serviceName === `shop_${key}`);
+const getReplicas = (key: string) => cluster.getService(key).spec.Mode.Replicated?.Replicas;
+
+describe("a service with data", () => {
+  test.each([
+    [`image=db:2 ${data}`, "db:2", "previous image may be unable to read the data in shop_data"],
+    ["volume=shop_new:/data", "db:1", "now keeps its data in shop_new"],
+  ])("keeps running with %s", async (db, image, reason) => {
+    await cluster.deploy({ db: data, api: "", web: "" });
+    const warnings = await failAtomically({ db, api: "image=api:2", web: `after=db image=web:2 ${failing}` });
+    expect(warnings).toMatch(new RegExp(`keeps the new version of service shop_db, because .*${reason}`));
+    expect(cluster.runningImages).toEqual(["api:1", image, "web:1"]);
+    expect(cluster.world.state.tasksOfService(cluster.getService("db").id)).toHaveLength(2);
+  });
+
+  test("is restored if only its environment has changed", async () => {
+    await cluster.deploy({ db: data, web: "" });
+    await failAtomically({ db: `${data} env=A=1`, web: `after=db image=web:2 ${failing}` });
+    expect(findTask("db")?.spec.ContainerSpec.Env ?? []).toEqual([]);
+  });
+
+  test.each(["bad", "late", "hang", "missing"])("is restored if its image is %s", async (tag) => {
+    await cluster.deploy({ db: data });
+    await cluster.deploy({ db: `image=db:${tag} ${data}` }, { Atomic: true });
+    await cluster.wait(100);
+    expect(cluster.runningImages).toEqual(["db:1"]);
+  });
+
+  test("is restored by a second rollback if it never finishes starting", async () => {
+    await cluster.deploy({ db: data, web: "" });
+    await cluster.deploy({ db: `image=db:hang ${data}`, web: "image=web:bad" }, { Atomic: true });
+    expect(cluster.states).toEqual(["succeeded", "failed", "failed", "succeeded"]);
+    expect(cluster.runningImages).toEqual(["db:1", "web:1"]);
+  });
+
+  test("is not replaced by its older image under its previous name", async () => {
+    await cluster.deploy({ db: data, web: "" });
+    const file = { pg: `image=db:2 ${data}`, web: `after=pg image=web:2 ${failing}` };
+    expect(await failAtomically(file, { Prune: true })).toContain("shop_pg, and does not restore shop_db");
+    expect(cluster.runningImages).toEqual(["db:2", "web:1"]);
+  });
+});
+
+describe("the state before the deploy", () => {
+  test.each(["", "env=HOTFIX=1"])("includes a manual replica count %s", async (hotfix) => {
+    await cluster.deploy({ web: "" });
+    cluster.updateService("web", "replicas=3", ...(hotfix ? [hotfix] : []));
+    await cluster.wait(1);
+    await failAtomically({ web: `image=web:2 ${failing}` });
+    expect(getReplicas("web")).toBe(3);
+  });
+
+  test("does not override a count that a user has set during the deploy", async () => {
+    await cluster.deploy({ web: "" });
+    await cluster.admin.deploy({ web: `image=web:2 ${failing}` }, { Atomic: true });
+    const { id, meta, spec } = cluster.getService("web");
+    const scaled = { id, version: meta.version, spec: { ...spec, Mode: { Replicated: { Replicas: 4 } } } };
+    cluster.world.mustRun({ kind: "updateService", ...scaled, registryAuthFrom: "spec", rollback: false });
+    await cluster.finish();
+    expect(cluster.runningImages).toEqual(Array(4).fill("web:1"));
+  });
+
+  test("includes a stopped service", async () => {
+    await cluster.deploy({ cron: "", web: "" });
+    cluster.world.mustRun({ kind: "stopService", id: cluster.getService("cron").id, stopped: true });
+    await cluster.wait(2);
+    await failAtomically({ cron: "", web: "image=web:bad" });
+    expect(cluster.runningImages).toEqual(["web:1"]);
+  });
+
+  test("includes the working services of an earlier failed deploy, but not its broken service", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    await cluster.deploy({ api: "image=api:2", added: "", web: "image=web:bad" });
+    await cluster.wait(20);
+    await failAtomically({ api: "image=api:3", added: "", web: `image=web:3 ${failing}` });
+    expect(cluster.runningImages).toEqual(["added:1", "api:2", "web:1"]);
+  });
+
+  test.each([true, false])(
+    "includes a version that converged after its timeout (first deploy: %s)",
+    async (isFirst) => {
+      if (!isFirst) await cluster.deploy({ api: "", web: "" });
+      await cluster.deploy({ api: "image=api:2", web: "" }, { TimeoutMs: 1_000 });
+      expect(cluster.states.at(-1)).toBe("failed");
+      await cluster.wait(20);
+      const task = findTask("api");
+      await failAtomically({ api: "image=api:2", web: "image=web:bad" });
+      expect([findTask("api"), cluster.runningImages]).toEqual([task, ["api:2", "web:1"]]);
+    },
+  );
+
+  test("excludes the steps of the deploy that it has superseded", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    await cluster.admin.deploy({ api: "image=api:2", web: "image=web:hang" });
+    await cluster.wait(20);
+    await failAtomically({ api: "image=api:2", web: "image=web:bad" });
+    expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  });
+});
+
+test("a rollback starts the old version first if the update does", async () => {
+  for (const tag of ["1", "2"]) await cluster.deploy({ web: `image=web:${tag} order=start-first` });
+  await cluster.admin.rollBack();
+  const tasks = cluster.world.state.tasksOfService(cluster.getService("web").id);
+  expect(tasks.filter(({ desiredState }) => desiredState === "running")).toHaveLength(2);
+});
