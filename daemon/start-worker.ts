@@ -19,6 +19,7 @@ import type { DataPlane } from "../worker/data-plane.ts";
 import { toNodeDescription } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
 import type { ProxyLoader } from "../worker/features/registry.ts";
+import { createProber, type Prober } from "../worker/io/executor/probe.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Log } from "../worker/io/log.ts";
 import type { ContainerConnector } from "../worker/io/network/port-forward.ts";
@@ -38,6 +39,8 @@ export interface WorkerStartOptions {
   readonly secretsDirectory?: string;
   /** Lets tests replace the connections that `skein port-forward` opens in containers. */
   readonly connectInContainer?: ContainerConnector | undefined;
+  /** Lets tests replace the probes of the `ready` and `primary` checks. */
+  readonly probe?: Prober;
   /** Returns the description of this node for the given identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
@@ -70,6 +73,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       dataPathAddress,
       openPorts: listTcpListeners,
       readSandbox,
+      probe: options.probe ?? createProber(engine, connectInContainer),
       connectInContainer: options.connectInContainer ?? connectInContainer,
       directories: {
         secrets: options.secretsDirectory ?? getMemoryDirectory(stateDir, "secrets"),

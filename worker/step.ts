@@ -3,12 +3,15 @@ import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { unhealthyError } from "../base/docker/unhealthy.ts";
 import { times } from "../base/limit.ts";
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
+import { isMember } from "../model/service/members.ts";
 import { isSame } from "../model/service/spec-equality.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
+import type { CheckResults } from "../model/task/checks.ts";
 import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";
 import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
+import { awaitsFirstProbe, getCheckResults } from "./checks.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
 import { decideResume, getProbeTime, type HealthProbe, hasJustResumed, interruptedError } from "./interruption.ts";
@@ -39,6 +42,8 @@ export interface TaskContext {
   /** When this worker started the container again after an interruption. */
   readonly resumedAt?: MonotonicTime;
   readonly portCheck?: PortCheck;
+  /** The results of the `ready` and `primary` checks that this process has found for the running container. */
+  readonly checkResults?: CheckResults;
   /**
    * True if a volume's options are changing, and the container must wait for the previous task to release that volume.
    */
@@ -267,6 +272,7 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
   if (container.state === "exited") return reportExit(context, container, now);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting" && context.healthProbe?.hasPassed !== true) {
+    if (awaitsNames(context, item)) return reportStatus(context, { ...starting, isStarted: true });
     const until = context.report?.isInterrupted ? getProbeTime(context.reportedAt, context.healthProbe) : never;
     return now < until ? { do: "wait", until } : { do: "probe" };
   }
@@ -290,13 +296,24 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
       ? { do: "listen", ports }
       : reportStatus(context, { ...starting, isStarted: true });
   }
+  if (awaitsFirstProbe(context))
+    return awaitsNames(context, item) ? reportStatus(context, { ...starting, isStarted: true }) : idle;
   return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
+}
+
+/** Members must find each other before they can become healthy, so their DNS records need an early report. */
+function awaitsNames({ report }: TaskContext, { spec }: TaskItem): boolean {
+  return isMember(spec) && report?.isStarted !== true;
 }
 
 function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
   if (container.state !== "running") return resumeOnFullDisk(context, item, now) ?? reportExit(context, container, now);
+  if (context.report !== undefined && !isSame(context.report.checks, getCheckResults(context))) {
+    const { closedPorts } = context.report;
+    return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
+  }
   // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
@@ -462,12 +479,14 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const { item, container, report } = context;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
+  const checks = update.state === "running" ? getCheckResults(context) : undefined;
   const anonymousVolumes = (container?.mounts ?? [])
     .filter(({ volume = "", isWritable }) => isWritable && isAnonymousVolumeName(volume))
     .map(({ target }) => target);
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,
     ...update,
+    ...(checks && { checks }),
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(report?.restartedAt !== undefined && { restartedAt: report.restartedAt }),
     ...(report?.isInterrupted && report.state === "starting" && update.state === "starting" && { isInterrupted: true }),

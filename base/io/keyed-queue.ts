@@ -14,6 +14,11 @@ export class KeyedQueue {
     return result;
   }
 
+  /** Whether work with this key is running or queued. */
+  has(key: string): boolean {
+    return this.#tails.has(key);
+  }
+
   /** Resolves when the work that is queued now has ended. */
   async idle(): Promise<void> {
     await Promise.all(this.#tails.values());

@@ -1,6 +1,7 @@
 import { addresses } from "./addresses/feature.ts";
 import { autoscaling } from "./autoscaling/feature.ts";
 import { backups } from "./backups/feature.ts";
+import { checks } from "./checks/feature.ts";
 import type { Feature, ManagerFeature } from "./feature.ts";
 import { follow } from "./follow/feature.ts";
 import { images } from "./images/feature.ts";
@@ -32,6 +33,7 @@ export const features: readonly Feature[] = [
   redundancy,
   stacks,
   addresses,
+  checks,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

@@ -29,15 +29,20 @@ export interface Check {
 export type Checks = { readonly [Name in CheckName]?: Check };
 
 const probeKinds = ["http", "tcp", "command"] as const;
-const settingNames = [...probeKinds, "interval", "timeout", "retries"] as const;
-type Setting = (typeof settingNames)[number];
+export const checkSettings = [...probeKinds, "interval", "timeout", "retries"] as const;
+type Setting = (typeof checkSettings)[number];
 
 export function getCheckLabel(name: CheckName, setting: Setting): string {
   return `skein.${name}.${setting}`;
 }
 
 export const checkLabels: readonly string[] = checkNames.flatMap((name) =>
-  settingNames.map((setting) => getCheckLabel(name, setting)),
+  checkSettings.map((setting) => getCheckLabel(name, setting)),
+);
+
+/** The labels that decide what a check runs or connects to. */
+export const probeLabels: readonly string[] = checkNames.flatMap((name) =>
+  probeKinds.map((kind) => getCheckLabel(name, kind)),
 );
 
 const defaultIntervalMs = { ready: 2_000, primary: 1_000 } as const;
@@ -63,7 +68,7 @@ function parseCheck(labels: Labels, name: CheckName): Check | undefined {
   const getLabel = (setting: Setting): string => getCheckLabel(name, setting);
   const [kind, otherKind] = probeKinds.filter((candidate) => getLabel(candidate) in labels);
   if (kind === undefined) {
-    const setting = settingNames.find((candidate) => getLabel(candidate) in labels);
+    const setting = checkSettings.find((candidate) => getLabel(candidate) in labels);
     if (setting === undefined) return undefined;
     throw invalid(`label ${getLabel(setting)} requires one of the labels ${probeKinds.map(getLabel).join(", ")}`);
   }

@@ -4,7 +4,8 @@ import { parseChecks } from "../labels/checks.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { getRequestedService } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
-import { canStay } from "../service/spec-equality.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+import { canStay, isSame } from "../service/spec-equality.ts";
 import type { Task } from "./task.ts";
 
 /*
@@ -37,6 +38,11 @@ export function failsReadyCheck({ status }: Pick<Task, "status">): boolean {
   return status.checks?.ready?.isPassing === false;
 }
 
+/** Returns undefined unless the task fails its `ready` check. */
+export function describeUnready({ status }: Pick<Task, "status">): string | undefined {
+  return failsReadyCheck({ status }) ? `ready check fails: ${status.checks?.ready?.output}` : undefined;
+}
+
 /** Whether the last report says that the task passes its `primary` check. The task's node may be down by now. */
 export function passesPrimaryCheck({ status }: Pick<Task, "status">): boolean {
   return status.checks?.primary?.isPassing === true;
@@ -49,8 +55,14 @@ export function passesPrimaryCheck({ status }: Pick<Task, "status">): boolean {
 export function getTaskChecks(service: Service, task: Task): Checks {
   if (task.release !== undefined) return {};
   const { spec, specVersion, previousSpec } = getRequestedService(service);
-  if (task.specVersion === specVersion || canStay(task.spec, spec.TaskTemplate)) return getServiceSettings(spec).checks;
-  return previousSpec !== undefined && canStay(task.spec, previousSpec.TaskTemplate)
+  if (task.specVersion === specVersion || matches(task, spec)) return getServiceSettings(spec).checks;
+  return previousSpec !== undefined && matches(task, previousSpec)
     ? getServiceSettings(previousSpec).checks
     : parseChecks(task.serviceLabels);
+}
+
+/** The networks must match too, because a check was authorized only for the networks of its own spec. */
+function matches({ spec }: Task, { TaskTemplate, Networks }: ServiceSpec): boolean {
+  const networks = (TaskTemplate.Networks?.length ?? 0) > 0 ? TaskTemplate.Networks : Networks;
+  return canStay(spec, TaskTemplate) && isSame(spec.Networks, networks);
 }

@@ -128,6 +128,8 @@ export interface Pause {
 /** A request may set `input` or `onOutput`, but not both. */
 export interface ExecRequest {
   readonly command: string;
+  /** Replaces `command`, and needs no shell in the container. The request must then have no `input` or `onOutput`. */
+  readonly args?: readonly string[];
   readonly input?: Readable;
   /**
    * Receives the command's standard output, with backpressure. An exit code of 0 guarantees that all output was

@@ -23,6 +23,7 @@ import { mayShareData } from "../interruption.ts";
 import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
 import type { OpenPortLister } from "./executor/listening.ts";
+import type { Prober } from "./executor/probe.ts";
 import { removeContainers } from "./executor/remove-containers.ts";
 import { RuntimeMonitor } from "./executor/runtime-monitor.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories } from "./executor/task-files.ts";
@@ -76,6 +77,7 @@ export interface WorkerOptions extends FeatureOptions {
   readonly openPorts?: OpenPortLister;
   /** Without this function, the node does not support port forwarding. */
   readonly connectInContainer?: ContainerConnector | undefined;
+  readonly probe: Prober;
   readonly readSandbox?: SandboxReader;
   readonly clock: Clock;
   readonly random: Random;
@@ -153,6 +155,7 @@ class WorkerImpl implements Worker {
   readonly #options: WorkerOptions;
   readonly #store: StateStore;
   readonly #abort = new AbortController();
+  readonly #pauseQueue = new KeyedQueue();
   readonly #channels: Channels;
   readonly #dataPlaneSync: DataPlaneSync;
   readonly #features: readonly WorkerFeature[];
@@ -242,6 +245,8 @@ class WorkerImpl implements Worker {
       dataPlaneSync: this.#dataPlaneSync,
       processes: options.processes ?? "/proc",
       openPorts: options.openPorts,
+      probe: options.probe,
+      pauseQueue: this.#pauseQueue,
       onReport: (report, previous) => this.#onReport(report, previous),
       engineRun: savedState.engineRun,
       hasLeader: () => this.#assignedSession !== undefined && this.#assignedSession === this.#session.current?.signal,
@@ -592,7 +597,7 @@ class WorkerImpl implements Worker {
       ...{ engine, dataplane, clock, log, stateDir, daemonStateDir, directories, processes },
       channels: this.#channels,
       signal: this.#abort.signal,
-      pauseQueue: new KeyedQueue(),
+      pauseQueue: this.#pauseQueue,
       assignments: () => this.#assignments,
       waitFor: (condition, signal) => this.#waitUntil(condition, signal),
       listTasks: () => this.#executor.records.values(),

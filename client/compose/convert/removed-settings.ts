@@ -1,13 +1,15 @@
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { parseStoredRoutes } from "../../../model/http/route.ts";
+import { probeLabels } from "../../../model/labels/checks.ts";
 
 const settingsByLabel = {
   "skein.backup.to": "backups",
   "skein.standby": "standby copies",
   "skein.release.command": "release command",
+  ...Object.fromEntries(probeLabels.map((label) => [label, `${label.split(".")[1]} check`])),
 };
 
-/** Names the routes, backups, standby copies and release command that a service loses if its labels are replaced. */
+/** Names the routes, backups, standby copies, checks and release command that a service loses if its labels are replaced. */
 export function listRemovedSettings(before: Labels, after: Labels): readonly string[] {
   const kept = listSettings(after);
   return listSettings(before).filter((setting) => !kept.includes(setting));

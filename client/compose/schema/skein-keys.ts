@@ -1,4 +1,5 @@
 import { routeKeys } from "../../../model/http/route.ts";
+import { checkNames, checkSettings } from "../../../model/labels/checks.ts";
 import { findClosestWord } from "../../text/strings.ts";
 import { attempt, childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
@@ -14,6 +15,8 @@ export const routeHeaderKeys: readonly string[] = ["response-headers", "request-
 
 /** The other keys that accept a list, each with a function that formats the list as a label value. */
 const listFormats = new Map<string, (items: readonly string[]) => string>([
+  ["ready.command", JSON.stringify],
+  ["primary.command", JSON.stringify],
   ["release.command", JSON.stringify],
   ["release.entrypoint", JSON.stringify],
   ["release.wait-for", (names) => names.join(",")],
@@ -36,7 +39,7 @@ const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
  */
 export const skeinKeys: Parser<Labels> = (value, location) => {
   if (!isMapping(value)) return fail(location, "must be a mapping such as {restart: {max-delay: 2m}}");
-  location.source.onChoice?.(location.path, "key", ["http"]);
+  location.source.onChoice?.(location.path, "key", ["http", ...checkNames]);
   return Object.fromEntries(flattenKeys(value, "", location));
 };
 
@@ -99,6 +102,7 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (routeHeaderKeys.includes(setting ?? "") && isHeaderMapping(value)) return [[key, formatHeaders(value, location)]];
   if (key === "http" || (setting !== undefined && isMapping(value))) return flattenRoute(value, key, location);
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
+  if (checkNames.some((name) => name === key)) return flattenCheck(value, key, location);
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
   if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
   // The compose key `canary.replicas` corresponds to the label `canary`. The names differ because a YAML key cannot
@@ -122,17 +126,28 @@ function flattenRoute(value: unknown, key: string, location: SourceLocation): En
   return fail(location, `must be a mapping such as {host: shop.example.com, port: 3000}${hint}`);
 }
 
+function flattenCheck(value: unknown, key: string, location: SourceLocation): Entries {
+  location.source.onChoice?.(location.path, "key", checkSettings);
+  if (!isMapping(value) || Object.keys(value).length === 0)
+    return fail(location, `must be a mapping such as {http: ":8080/${key}"}, {tcp: 5432} or {command: ./check}`);
+  for (const setting of Object.keys(value)) requireKnownKey(setting, checkSettings, childLocation(location, setting));
+  return flattenKeys(value, `${key}.`, location);
+}
+
+function requireKnownKey(key: string, knownKeys: readonly string[], location: SourceLocation): void {
+  if (knownKeys.includes(key)) return;
+  const closestKey = findClosestWord(key, knownKeys);
+  fail(
+    location,
+    `unknown key${closestKey === undefined ? `: use ${knownKeys.join(", ")}` : ` (did you mean ${closestKey}?)`}`,
+  );
+}
+
 /** The health checks and static pages of oauth2-proxy, Authelia, authentik and similar services. */
 const publicEndpointPattern = /\/(ping|healthz?|healthcheck|readyz?|livez?|metrics|robots\.txt|sign_in)\/?(\?|$)/;
 
 function parseRouteValue(value: unknown, setting: string, location: SourceLocation): string {
-  if (!routeKeys.some((known) => known === setting)) {
-    const closestKey = findClosestWord(setting, routeKeys);
-    fail(
-      location,
-      `unknown key${closestKey === undefined ? `: use ${routeKeys.join(", ")}` : ` (did you mean ${closestKey}?)`}`,
-    );
-  }
+  requireKnownKey(setting, routeKeys, location);
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
   if (routeValueCompletions.get(setting) === booleanStrings && isScalar(value)) return formatBoolean(value);
   if (setting === "forward-auth" && isScalar(value) && publicEndpointPattern.test(String(value)))

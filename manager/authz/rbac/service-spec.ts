@@ -6,6 +6,7 @@ import { listNewReferences } from "../../../model/http/claims.ts";
 import { getIngressSecretNames } from "../../../model/http/ingress.ts";
 import { type ForwardAuth, findAuthRoute } from "../../../model/http/route-options.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
+import { probeLabels } from "../../../model/labels/checks.ts";
 import { backupLabel } from "../../../model/labels/features/backups.ts";
 import { parseFollowInterval } from "../../../model/labels/features/follow.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -32,9 +33,10 @@ interface SpecContext extends ClusterViews {
 
 /**
  * The labels that contain commands. These commands run with the privileges, mounts and secrets of the service's
- * containers.
+ * containers. An HTTP or TCP check counts too, because it reaches the ports that only the container can reach.
  */
 const commandLabels = [
+  ...probeLabels,
   backupLabel.command,
   backupLabel.restoreCommand,
   backupLabel.verifyCommand,

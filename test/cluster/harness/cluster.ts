@@ -135,7 +135,14 @@ export class TestCluster {
       listHostAddresses: async () => this.#options.hostAddresses?.(name) ?? [],
       credentialsDir: join(this.#memory, name),
       startWorker: recordLeaders(
-        createWorkerStarter({ ...sharedOptions, socket, engine, logHistory, dataplane: noopDataPlane }),
+        createWorkerStarter({
+          ...sharedOptions,
+          socket,
+          engine,
+          logHistory,
+          dataplane: noopDataPlane,
+          probe: engine.probe,
+        }),
         announcedLeaders,
       ),
       keepContainers: createContainerKeeper({ ...sharedOptions, engine, dataplane: noopDataPlane }),

@@ -48,17 +48,16 @@ export async function runHealthCheck(connection: Connection, id: string, signal:
   const shell = Config.Shell?.length ? Config.Shell : ["/bin/sh", "-c"];
   const timeoutMs = Math.ceil((Config.Healthcheck?.Timeout ?? 0) / nanosPerMs) || defaultHealthTimeoutMs;
   const { exitCode } = await withTimeout(timeoutMs, signal, (limit) =>
-    execInContainer(connection, id, { command: "", signal: limit }, form === "CMD" ? test : [...shell, ...test]),
+    execInContainer(connection, id, { command: "", args: form === "CMD" ? test : [...shell, ...test], signal: limit }),
   );
   return exitCode === 0;
 }
 
-/** See `Engine.exec`. `args` replaces the request's command, and needs no shell in the container. */
+/** See `Engine.exec`. */
 export async function execInContainer(
   { http, socketPath }: Connection,
   containerId: string,
-  { command, input, onOutput, onStart, signal }: ExecRequest,
-  args?: readonly string[],
+  { command, args, input, onOutput, onStart, signal }: ExecRequest,
 ): Promise<ExecResult> {
   const endMarker = Buffer.from(onOutput === undefined ? "" : randomUUID());
   const countMarker = randomUUID();

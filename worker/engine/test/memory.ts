@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
 import { isEngineImageName } from "../../../model/image/engine-name.ts";
+import type { Probe } from "../../../model/labels/checks.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import { isLocalVolume } from "../../../model/service/mount-kind.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import type { ProbeResult } from "../../checks.ts";
 import type { ContainerStatus, Health } from "../../container.ts";
 import type {
   ContainerEvent,
@@ -90,6 +92,13 @@ export class MemoryEngine implements Engine {
     exitCode: 0,
     messages: "",
   });
+  /** Decides a probe of a `ready` or `primary` check. Returns the output of a failure, or undefined for a success. */
+  onProbe: (containerName: string, probe: Probe) => string | undefined = () => undefined;
+  /** Replaces the worker's probes, because the containers have no network and no processes. */
+  readonly probe = async ({ container, probe }: { container: ContainerStatus; probe: Probe }): Promise<ProbeResult> => {
+    const failure = this.onProbe(container.name, probe);
+    return { isPassing: failure === undefined, summary: failure ?? "" };
+  };
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
   prepareCreate?: NonNullable<Engine["prepareCreate"]>;

@@ -30,12 +30,13 @@ import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
+import { CheckRunner, type CheckRunnerOptions } from "./check-runner.ts";
 import { findClosedPorts, type OpenPortLister, waitUntilListening } from "./listening.ts";
 import { type RuntimeMonitor, StartTimeoutError } from "./runtime-monitor.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
-export interface ExecutorOptions {
+export interface ExecutorOptions extends CheckRunnerOptions {
   readonly engine: Engine;
   readonly actions: ContainerActions;
   readonly dataPlaneSync: DataPlaneSync;
@@ -72,6 +73,7 @@ const failuresBeforeWarning = 5;
  */
 export class Executor {
   readonly #options: ExecutorOptions;
+  readonly #checks: CheckRunner;
   readonly #records = new Map<TaskId, TaskRecord>();
   /**
    * Starting and stopping use separate semaphores, so that stopping a container never has to wait for other containers
@@ -93,6 +95,7 @@ export class Executor {
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
+    this.#checks = new CheckRunner(options, (record) => this.advance(record));
     this.#engineRun = options.engineRun;
   }
 
@@ -169,6 +172,7 @@ export class Executor {
   advance(record: TaskRecord): void {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
+    this.#checks.update(record);
     if (record.abortController !== undefined) {
       // If the task should no longer run, abort its current action. An image pull is canceled immediately. A request to
       // start the container is abandoned only after it has been pending for a long time. The engine may still complete
@@ -223,6 +227,7 @@ export class Executor {
   async idle(): Promise<void> {
     for (const record of this.#records.values()) record.cancelTimer();
     while (this.#pendingActions.size > 0) await Promise.all(this.#pendingActions);
+    await this.#checks.idle();
   }
 
   #getNextStep(record: TaskRecord): Step {

@@ -8,6 +8,7 @@ import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import { toNodeDescription } from "../../engine/description.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { Prober } from "../executor/probe.ts";
 import { createWorker, type Worker } from "../worker.ts";
 import { FakeLeader } from "./fake-leader.ts";
 
@@ -25,6 +26,7 @@ export class WorkerHarness {
   readonly warnings: string[] = [];
   /** A directory that replaces /proc, because the fake engine's containers have no real processes. */
   processes: string | undefined;
+  probe: Prober = () => Promise.reject(new Error("the test has set no prober"));
   readonly #engine: Engine;
   readonly #dataplane: DataPlane;
   readonly #workers: Worker[] = [];
@@ -81,6 +83,7 @@ export class WorkerHarness {
       logArchiveDirectory: join(this.stateDir, "task-logs"),
       engine: this.#engine,
       dataplane: this.#dataplane,
+      probe: (request) => this.probe(request),
       dataPathAddress: "127.0.0.1",
       engineSocket: join(this.stateDir, "engine.sock"),
       socket: this.socket,
