@@ -38,12 +38,16 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Restore a swarm from a backup, with this node as its only manager",
         async () => (await import("./swarm/restore.ts")).restore,
       ),
+      failover: entry(
+        "Make this manager the leader after the other server has failed",
+        async () => (await import("./swarm/failover.ts")).failover,
+      ),
       reconnect: entry(
         "Reconnect this node after an address has changed",
         async () => (await import("./swarm/reconnect.ts")).reconnect,
       ),
       resume: entry(
-        "Resume scheduled jobs, backups and certificate orders after a restore",
+        "Confirm a restore, and resume scheduled jobs, backups and certificate orders",
         async () => (await import("./swarm/resume.ts")).resume,
       ),
       leave: entry("Leave the swarm", async () => (await import("./swarm/leave.ts")).leave),

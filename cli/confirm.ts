@@ -31,8 +31,8 @@ export async function confirmDataLoss(
   if (!(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
 }
 
-async function confirm({ terminal, signal }: Context): Promise<boolean> {
-  terminal.warn("Continue? [y/N] ");
+export async function confirm({ terminal, signal }: Context, question = "Continue?"): Promise<boolean> {
+  terminal.warn(`${question} [y/N] `);
   // Ctrl-C and the end of input close the reader.
   const reader = createInterface({ input: process.stdin, signal });
   const reply = await new Promise<string>((resolve) => reader.once("line", resolve).once("close", () => resolve("")));

@@ -82,10 +82,7 @@ async function readBackupKeys(
 function formatRestoreReport(result: RestoreResult): string {
   const { NodeID, Address, BackupCreatedAt, Services, PushedImages = 0, OtherNodes } = result;
   const replaced = OtherNodes.filter((node) => node.IsReplaced);
-  // A single manager is a quorum, so it elects itself before it can be reconnected.
-  const [first, second] = OtherNodes.filter((node) => node.WasManager);
-  const onlyManager = second === undefined && first?.IsReplaced === false ? first : undefined;
-  const otherNodes = OtherNodes.filter((node) => !node.IsReplaced && node !== onlyManager);
+  const otherNodes = OtherNodes.filter((node) => !node.IsReplaced);
   const managers = otherNodes.filter((node) => node.WasManager);
   const reconnect = `    skein swarm reconnect ${Address}`;
   const promotion =
@@ -97,11 +94,7 @@ function formatRestoreReport(result: RestoreResult): string {
         ? `The other nodes (${formatNodeNames(otherNodes)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
         : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
-      `The previous managers (${formatNodeNames(managers)}) are now workers. Start and reconnect them one at a time. ` +
-        `If a quorum of the previous managers starts before reconnecting, they will form a separate cluster.${promotion}`,
-    onlyManager !== undefined &&
-      `Warning: if the previous manager (${formatNodeNames([onlyManager])}) starts again, it continues as a separate cluster, with its own containers and data. ` +
-        "Unless this is a drill, keep clients away from it. If it returns, run this command on it, and then join it again:\n\n    skein swarm leave --force",
+      `The previous managers (${formatNodeNames(managers)}) are now workers. After "skein swarm resume", each of them that returns stops its tasks and joins this cluster.${promotion}`,
     !result.IsKnownAddress && 'On each workstation, point the context at this node with "skein context update".',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
@@ -116,7 +109,7 @@ function formatRestoreReport(result: RestoreResult): string {
   return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
 }
 
-function formatResumeStep(result: RestoreResult): string | false {
+function formatResumeStep(result: RestoreResult): string {
   const suspended = [
     result.SuspendedJobs.length > 0 && `Scheduled jobs are suspended (${escapeLine(result.SuspendedJobs.join(", "))}).`,
     result.SuspendedOrders === true && "Certificate orders and renewals are suspended.",
@@ -127,7 +120,7 @@ function formatResumeStep(result: RestoreResult): string | false {
     result.SuspendedHeartbeats === true && "Requests to heartbeat URLs are suspended.",
   ].filter((sentence) => sentence !== false);
   const step = "Unless this is a drill, run this command after the data is back:\n\n    skein swarm resume";
-  return suspended.length > 0 && [...suspended, step].join("\n");
+  return [...suspended, step].join("\n");
 }
 
 function formatNodeNames(nodes: readonly RestoredNode[]): string {

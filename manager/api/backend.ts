@@ -5,6 +5,7 @@ import type { LogPosition } from "../../base/log-position.ts";
 import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import type { PreparedCa } from "../../model/cluster/root-ca.ts";
 import type { Change, View } from "../../model/cluster/view.ts";
 import type { LogSearch } from "../../model/logs/search.ts";
@@ -38,6 +39,8 @@ export interface NodeBackend {
   restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult>;
   /** Reconnects this node after its own address or its manager's address has changed. Throws SkeinError. */
   reconnect(request: ReconnectRequest, signal: AbortSignal): Promise<void>;
+  /** Checks whether the other managers respond. Needs no leader. Throws SkeinError if this node is no manager. */
+  probeManagers(signal: AbortSignal): Promise<ManagerProbe>;
   leave(force: boolean, signal: AbortSignal): Promise<void>;
   /**
    * Unlocks and starts a manager after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,

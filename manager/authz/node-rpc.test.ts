@@ -35,6 +35,7 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Managers/Join": "manager",
   "/skein.v1.Managers/Leave": "manager",
   "/skein.v1.Managers/Ping": "node",
+  "/skein.v1.Managers/CompareGenerations": "rival",
   "/skein.v1.Managers/Forward": "manager",
   "/skein.v1.Managers/ReadPoint": "manager",
   "/skein.v1.Managers/Tunnel": "manager",
@@ -56,6 +57,7 @@ const deniedCallers: Readonly<Record<string, readonly CallerKind[]>> = {
   anybody: ["removed"],
   node: ["nobody", "foreigner", "neighbour", "removed", "unheard"],
   manager: ["nobody", "foreigner", "neighbour", "removed", "unheard", "worker", "demoted"],
+  rival: ["nobody", "foreigner", "neighbour", "worker"],
   peer: ["nobody", "foreigner", "neighbour", "removed", "unheard", "worker"],
 };
 

@@ -11,9 +11,11 @@ import { formatClockTime, getSigningTime } from "../ca/renewal.ts";
 
 /**
  * The kinds of caller that an RPC can allow. `node` is any node of this cluster. `peer` is any manager, including a
- * demoted manager. Raft RPCs use `peer`, because Raft must notify a demoted manager of its removal.
+ * demoted manager. Raft RPCs use `peer`, because Raft must notify a demoted manager of its removal. `rival`
+ * is any holder of a manager certificate of this cluster, even if the node is unknown or was removed, because a
+ * manager of another generation has its own list of nodes.
  */
-export type CallerRule = "anybody" | "node" | "manager" | "peer";
+export type CallerRule = "anybody" | "node" | "manager" | "peer" | "rival";
 
 /** The allowed callers for each RPC that managers serve. An RPC that is not listed here is denied. */
 export const allowedCallers: Readonly<Record<string, CallerRule>> = {
@@ -23,6 +25,7 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [managers.join.path]: "manager",
   [managers.leave.path]: "manager",
   [managers.ping.path]: "node", // Workers use Ping to verify a new manager address.
+  [managers.compareGenerations.path]: "rival", // The handler ignores the claim of a removed or demoted manager.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
   [managers.tunnel.path]: "manager",
@@ -140,7 +143,7 @@ export function checkCaller(
   { allowsLocked = false } = {},
 ): SkeinError | undefined {
   const caller = allowsLocked ? getCallerWorkerIdentity(call) : getCallerIdentity(call);
-  const removed = caller !== undefined && wasRemoved(options, caller);
+  const removed = rule !== "rival" && caller !== undefined && wasRemoved(options, caller);
   if (removed) return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} was removed from this swarm` });
   if (rule === "anybody") return undefined;
   if (caller === undefined) {
@@ -151,7 +154,7 @@ export function checkCaller(
   if (caller.clusterId !== options.clusterId) {
     return new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
   }
-  if (options.view().node(caller.nodeId) === undefined && options.hasCompleteState()) {
+  if (rule !== "rival" && options.view().node(caller.nodeId) === undefined && options.hasCompleteState()) {
     return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is not part of this swarm` });
   }
   if (rule !== "node" && caller.role !== "manager") {

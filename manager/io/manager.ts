@@ -21,6 +21,7 @@ import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarde
 import { StatusChanges } from "./forwarding/status-changes.ts";
 import { Leader } from "./leader/leader.ts";
 import { describeFullManagers, isQuorumBlockedByFullDisks } from "./membership/full-disks.ts";
+import { type GenerationClaim, GenerationGuard } from "./membership/generation-guard.ts";
 import type { ManagerMonitor, MonitorPort } from "./monitor.ts";
 import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
@@ -67,6 +68,10 @@ export interface ManagerOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called when Raft has removed this member. */
   readonly onRemoved: () => void;
+  /** The address of the newer generation that replaced this manager before it started. It then never leads. */
+  readonly replacedBy?: string | undefined;
+  /** Called when this manager has found a newer generation at this address, and has stopped leading for good. */
+  readonly onReplaced?: (address: string) => void;
 }
 
 /**
@@ -76,6 +81,10 @@ export interface ManagerOptions {
 const minLeaderTimeoutMs = 5_000;
 const transferTimeoutMs = 2_000;
 const pingTimeoutMs = 3_000;
+/** After a boot, an unreachable node delays the first task by this time. It must be less than `leaderlessGraceMs`. */
+const claimTimeoutMs = 3_000;
+/** A leader that has lasted this long has found no newer generation, so its successor need not check first. */
+const settledLeaderMs = 10_000;
 
 /**
  * A manager, either the leader or a follower. It consists of a Raft member, the committed state, and the gRPC services
@@ -86,9 +95,15 @@ export class Manager {
   readonly raft: RaftNode;
   readonly features: readonly ManagerFeature[];
   readonly monitors: readonly ManagerMonitor[];
+  readonly generations: GenerationGuard;
   readonly #options: ManagerOptions;
   readonly #listener: ManagerListener;
   #leader: Leader | undefined;
+  #leadership = new AbortController();
+  #replacedBy: string | undefined;
+  /** True after a restart, until this manager has compared generations, or has followed a leader that did. */
+  #mayBeReplaced: boolean;
+  #followingSince: number | undefined;
   /**
    * The time at which this manager last had a leader, on the monotonic clock. The initial value is -Infinity, because
    * nothing is known about the time before startup.
@@ -180,6 +195,18 @@ export class Manager {
       requestReadIndex: () => this.#forwarder.requestReadIndex(),
       stopped: this.#stopController.signal,
     });
+    this.#replacedBy = options.replacedBy;
+    this.#mayBeReplaced = !options.bootstrap && this.raft.status().members.length > 0;
+    this.generations = new GenerationGuard({
+      ...options,
+      view: () => this.store.state,
+      leaderAddress: () => this.#replacedBy ?? this.raft.status().leaderAddress,
+      exchange: (address, claim, signal) => {
+        const settings = { address, credentials: options.trust.channel(), signal, timeoutMs: claimTimeoutMs };
+        return callOnce(managers.compareGenerations, claim, settings);
+      },
+      onReplaced: (address) => this.stepDown(address),
+    });
     const port: MonitorPort = {
       options,
       view: () => this.store.state,
@@ -220,7 +247,7 @@ export class Manager {
   leading(): Leader {
     if (this.#leader !== undefined) return this.#leader;
     const { leaderId, leaderAddress } = this.raft.status();
-    throw new NotLeaderError(leaderId === this.#options.raftId ? undefined : leaderAddress);
+    throw new NotLeaderError(this.#replacedBy ?? (leaderId === this.#options.raftId ? undefined : leaderAddress));
   }
 
   get isLeader(): boolean {
@@ -234,6 +261,11 @@ export class Manager {
     // membership instead.
     const { leaderId, members, id } = this.raft.status();
     return leaderId === 0 && members.some((member) => member.id === id);
+  }
+
+  /** Undefined without a leader, and after a newer generation has replaced this manager. */
+  get leaderAddress(): string | undefined {
+    return this.#replacedBy === undefined ? this.raft.status().leaderAddress : undefined;
   }
 
   get hasLeader(): boolean {
@@ -366,6 +398,20 @@ export class Manager {
     return this.#leader?.openChannel(node, request, signal) ?? this.#forwarder.openChannel(node, request, signal);
   }
 
+  /** Handles the claim of an authenticated manager. A follower leaves the decision to its leader. */
+  receiveClaim(claim: GenerationClaim): void {
+    if (this.#leader?.loop.isCaughtUp ?? !this.hasLeader) this.generations.receive(claim);
+  }
+
+  /** Stops leading for good, because the manager at this address has a newer state. */
+  stepDown(address: string): void {
+    if (this.#replacedBy !== undefined || this.#stopController.signal.aborted) return;
+    this.#replacedBy = address;
+    this.#options.log("warn", "a recovery has replaced this manager; joining the recovered cluster", { address });
+    this.#stopLeading(address);
+    this.#options.onReplaced?.(address);
+  }
+
   async stop(): Promise<void> {
     this.#stopController.abort(new SkeinError("MANAGER_STARTING", {}));
     this.#stopLeading(undefined);
@@ -387,8 +433,12 @@ export class Manager {
     if (this.#stopController.signal.aborted) return;
     const now = this.#options.clock.monotonic();
     const leaderlessMs = this.#leaderlessSince === undefined ? 0 : now - this.#leaderlessSince;
+    if (status.leaderId === 0 && now - (this.#followingSince ?? now) > settledLeaderMs) this.#mayBeReplaced = false;
+    this.#followingSince =
+      status.leaderId === 0 || status.role === "leader" ? undefined : (this.#followingSince ?? now);
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
-    if (status.role === "leader" && this.#leader === undefined) this.#startLeading(leaderlessMs);
+    const mayLead = status.role === "leader" && this.#replacedBy === undefined;
+    if (mayLead && this.#leader === undefined) this.#startLeading(leaderlessMs);
     if (status.role !== "leader" && this.#leader !== undefined) this.#stopLeading(status.leaderAddress);
     this.#leader?.checkManagers();
     this.#statusChanges.notify();
@@ -422,13 +472,31 @@ export class Manager {
         this.#onRaftStatus(this.raft.status());
       },
     });
-    this.#leader.start();
+    this.#leadership = new AbortController();
+    this.#runLeader(this.#leader, this.#leadership.signal).catch(onFatal);
+  }
+
+  /**
+   * Starts the leader's components. The first leader since this manager's start may have been replaced while its host
+   * was off, so it tries to reach the other nodes before it plans, assigns or runs anything.
+   */
+  async #runLeader(leader: Leader, signal: AbortSignal): Promise<void> {
+    if (this.#mayBeReplaced) {
+      if ((await this.#readIndex({ signal })) === undefined) return;
+      const newer = await this.generations.findNewer(true, signal);
+      if (signal.aborted) return;
+      if (newer !== undefined) return this.stepDown(newer);
+      this.#mayBeReplaced = false;
+    }
+    leader.start();
+    await this.generations.watch(signal);
   }
 
   #stopLeading(leaderAddress: string | undefined): void {
     const leader = this.#leader;
     if (leader === undefined) return;
     this.#leader = undefined;
+    this.#leadership.abort();
     this.#options.log("info", "this manager is no longer the leader", {});
     leader.stop(new NotLeaderError(leaderAddress));
   }
@@ -467,6 +535,9 @@ export class Manager {
     if (fullDisks !== undefined) {
       return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader: ${fullDisks}` });
     }
-    return new SkeinError(this.isReady ? "NO_LEADER" : "MANAGER_STARTING", {});
+    const error = new SkeinError(this.isReady ? "NO_LEADER" : "MANAGER_STARTING", {});
+    if (this.store.state.node(this.self)?.manager?.isNonVoter === true)
+      error.message += ' This manager has no vote. If the other server has failed, run "skein swarm failover" here.';
+    return error;
   }
 }

@@ -1,4 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { getGeneration } from "../cluster/generation.ts";
 import type { BackupMode } from "./api.ts";
 import { completeTag, type LastBackup, type Snapshot } from "./job.ts";
 import { isProtected, type Retention, selectRetainedBackups } from "./retention.ts";
@@ -13,6 +15,8 @@ export interface BackupDescription {
   /** The ID of the run that made the backup. */
   readonly id: string;
   readonly clusterId: string;
+  /** The number of the cluster's generation. Absent before the cluster's first recovery. */
+  readonly generation?: number | undefined;
   /** The service that was backed up. Absent in backups of the cluster state. */
   readonly service?: string;
   readonly slot: number;
@@ -43,11 +47,11 @@ export interface BackupPart {
 
 /** Returns the tags for one snapshot of a backup that consists of `partCount` snapshots. */
 export function formatTags(
-  { id, clusterId, service, slot, time, mode, image, isScheduled, readVolumes = [] }: BackupDescription,
+  { id, clusterId, generation, service, slot, time, mode, image, isScheduled, readVolumes = [] }: BackupDescription,
   { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
 ): readonly string[] {
   const values = { backup: id, cluster: clusterId, service, slot, mode, image, volume, path, parts: partCount };
-  const tags = Object.entries({ ...values, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
+  const tags = Object.entries({ ...values, generation, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
     value === undefined ? [] : [formatTag(key, String(value))],
   );
   const readTags = readVolumes.map((name) => formatTag(readVolumeKey, name));
@@ -76,6 +80,10 @@ export function toTagValue(value: string): string {
 
 function readTag({ tags }: Snapshot, key: string): string | undefined {
   return tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1);
+}
+
+function readGeneration(snapshot: Snapshot): number {
+  return Number(readTag(snapshot, "generation")) || 0;
 }
 
 function isCommitted({ tags }: Snapshot): boolean {
@@ -116,6 +124,7 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     slot,
     time,
     parts,
+    ...(readGeneration(first) > 0 && { generation: readGeneration(first) }),
     ...(service && { service }),
     ...(mode && { mode }),
     ...(image && { image }),
@@ -143,9 +152,30 @@ export function isInFuture(time: Instant, now: Instant): boolean {
   return time > now + clockToleranceMs;
 }
 
+/** Omits the backups that a replaced manager made after a newer generation of its cluster had made a backup. */
+function omitStrayBackups(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+  // The list is sorted by time, so this keeps the oldest backup of each generation.
+  const firsts = [...new Map(backups.map((backup) => [`${backup.clusterId}/${backup.generation}`, backup])).values()];
+  return backups.filter(
+    ({ clusterId, generation = 0, time }) =>
+      !firsts.some(
+        (first) => first.clusterId === clusterId && (first.generation ?? 0) > generation && first.time <= time,
+      ),
+  );
+}
+
+/** Whether a replaced manager made the backup after the recovery, whose time is its generation number. */
+export function isFromReplacedManager(
+  { clusterId, generation = 0, time }: StoredBackup,
+  cluster: Cluster | undefined,
+): boolean {
+  const { number } = getGeneration(cluster);
+  return clusterId === cluster?.id && generation < number && time > number;
+}
+
 /**
- * Returns the newest backup of a replica. A backup with a timestamp in the future has an unknown age, so it is returned
- * only if there is no other backup.
+ * Returns the newest backup of a replica, from the highest generation of its cluster. A backup with a timestamp in the
+ * future has an unknown age, so it is returned only if there is no other backup.
  */
 export function findNewestBackup(
   backups: readonly StoredBackup[],
@@ -153,11 +183,12 @@ export function findNewestBackup(
   now: Instant,
 ): StoredBackup | undefined {
   const slotBackups = backups.filter((backup) => backup.slot === slot);
-  return slotBackups.find(({ time }) => !isInFuture(time, now)) ?? slotBackups[0];
+  return omitStrayBackups(slotBackups.filter(({ time }) => !isInFuture(time, now)))[0] ?? slotBackups[0];
 }
 
 interface PruneOptions {
   readonly clusterId: string;
+  readonly generation?: number | undefined;
   readonly service: string | undefined;
   readonly keep: Retention | undefined;
   /** The backups that are being read or written by unfinished runs. */
@@ -172,11 +203,15 @@ interface PruneOptions {
 /**
  * Returns the IDs of the snapshots that have expired or were never committed. Snapshots made by other clusters are
  * always kept. Otherwise, the backups of a new, empty cluster could cause the previous cluster's backups to be deleted.
+ * The same applies to the snapshots of newer generations.
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
-  const { clusterId, service, inUse, getAlternativeTime } = options;
+  const { clusterId, generation = 0, service, inUse, getAlternativeTime } = options;
   const serviceSnapshots = snapshots.filter(
-    (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
+    (snapshot) =>
+      readTag(snapshot, "cluster") === clusterId &&
+      readTag(snapshot, "service") === service &&
+      readGeneration(snapshot) <= generation,
   );
   const backups = findBackups(serviceSnapshots, service);
   const alternatives = backups.map((backup) => ({ ...backup, time: getAlternativeTime?.(backup.time) ?? backup.time }));
@@ -202,7 +237,12 @@ function selectExpiredBackups(backups: readonly StoredBackup[], options: PruneOp
   const { keep, includesRecent = false, now } = options;
   const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
   return [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
-    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
+    // The backups of a replaced manager expire like others, but displace no backup of the live data.
+    const retainedBackups = new Set(
+      keep === undefined
+        ? slotBackups
+        : [slotBackups, omitStrayBackups(slotBackups)].flatMap((some) => [...selectRetainedBackups(some, keep)]),
+    );
     return slotBackups.filter(
       (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),
     );

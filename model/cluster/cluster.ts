@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import type { ClusterEncryption } from "../network/encryption.ts";
 import type { ClockJump } from "./clock-jump.ts";
+import type { Generation, ReplacedManager } from "./generation.ts";
 import type { Labels, Meta } from "./meta.ts";
 
 /** The singleton object that holds cluster-wide settings and state. */
@@ -53,6 +54,11 @@ export interface Cluster {
    * jobs are suspended, so that a test restore has no side effects.
    */
   readonly schedulesSuspendedAt?: Instant;
+  /** Set when a backup is restored, and cleared by `swarm resume`. Until then, the cluster may be a drill. */
+  readonly restoredAt?: Instant;
+  /** Absent until the first recovery. Read this field through `getGeneration`. */
+  readonly generation?: Generation;
+  readonly replacedManagers?: readonly ReplacedManager[];
   /** The last few forward jumps of the leader's time, oldest first. */
   readonly clockJumps?: readonly ClockJump[];
   /** The nodes that were removed from the cluster. Managers reject their certificates until the certificates expire. */

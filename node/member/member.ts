@@ -25,6 +25,7 @@ import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directo
 import { toAddressFields } from "../swarm/start-member.ts";
 import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
+import { findEviction } from "./eviction.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
 import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
 
@@ -40,6 +41,8 @@ export interface MemberOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called after this node's manager has applied a Raft entry. */
   readonly onCommit?: CommitListener;
+  /** Called when a newer generation has replaced this manager, but does not accept the node. The node must leave. */
+  readonly onEvicted?: (reason: string) => void;
   readonly memory: MemoryCredentials;
   /** The values of skeind's address flags. */
   readonly defaults?: { readonly advertise: string };
@@ -155,6 +158,7 @@ export class Member {
     await this.#startWorker();
     if (this.#manager !== undefined) this.#autolock.follow(this.#manager.store);
     this.#roles.reconcile();
+    this.#joinNewerGeneration();
     this.#runInBackground("check the addresses", () => this.addresses.run());
     this.#runInBackground("renew the certificate", () => this.certificates.renewal.run());
     this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
@@ -225,13 +229,16 @@ export class Member {
         this.#roles.record({ kind: "removedFromRaft" });
         this.#roles.reconcile();
       },
+      replacedBy: raft.replacedBy,
+      onReplaced: (address) => this.#runInBackground("step down", () => this.#stepDown(address, raft.id)),
     });
     this.#manager = manager;
     if (onCommit !== undefined) manager.store.onCommit(onCommit);
     // Pass leader changes from Raft to the worker, because Raft detects a new leader long before the worker would
     // notice that the old leader is down.
     manager.raft.on("status", ({ leaderAddress }) => {
-      if (leaderAddress !== undefined && manager === this.#manager) this.#worker?.switchLeader(leaderAddress);
+      const isCurrent = manager === this.#manager && this.identity.raft?.replacedBy === undefined;
+      if (leaderAddress !== undefined && isCurrent) this.#worker?.switchLeader(leaderAddress);
     });
     this.certificates.watchRootCas(manager.store);
     this.#maintainSessionCertificate(manager);
@@ -267,7 +274,8 @@ export class Member {
    * the worker has received from leaders. The worker keeps those addresses across restarts.
    */
   managerAddresses(): readonly string[] {
-    const { advertiseAddress, managers } = this.identity;
+    const { advertiseAddress, managers, raft } = this.identity;
+    if (raft?.replacedBy !== undefined) return [...new Set([this.#worker?.leader() ?? raft.replacedBy, ...managers])];
     const state = this.#manager?.store.state;
     const local =
       state === undefined ? [] : [advertiseAddress, ...getManagerAddresses(state).map(({ address }) => address)];
@@ -315,6 +323,31 @@ export class Member {
    */
   async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
     await this.#autolock.waitUntilLocked(unlockKey, signal);
+  }
+
+  async #stepDown(address: string, raftId: number): Promise<void> {
+    await this.#identity.update((identity) => {
+      const { raft } = identity;
+      // A role change may have replaced the Raft member in the meantime.
+      return raft?.id === raftId
+        ? { ...identity, managers: [address], raft: { ...raft, replacedBy: address } }
+        : identity;
+    });
+    this.#joinNewerGeneration();
+  }
+
+  /** The newer generation decides about this node's tasks and role. The role change discards the outdated Raft log. */
+  #joinNewerGeneration(): void {
+    const address = this.identity.raft?.replacedBy;
+    if (address === undefined || this.#worker === undefined) return;
+    this.#worker.switchLeader(address);
+    this.#roles.record({ kind: "removedFromRaft" });
+    this.#roles.restartJoin();
+    this.#roles.reconcile();
+    this.#runInBackground("join the recovered cluster", async () => {
+      const reason = await findEviction(this, this.#stopped.signal);
+      if (reason !== undefined) this.#options.onEvicted?.(reason);
+    });
   }
 
   async #isOnlyNode(): Promise<boolean> {

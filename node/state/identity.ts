@@ -20,6 +20,8 @@ export interface RaftIdentity {
    * quorum.
    */
   readonly formerIds?: readonly number[];
+  /** The address of a newer generation of the cluster. This Raft member never leads again, even after a reboot. */
+  readonly replacedBy?: string;
 }
 
 /**

@@ -19,6 +19,7 @@ import type {
 } from "../../manager/api/backend.ts";
 import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
+import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getHost } from "../../model/network/host-port.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
@@ -80,7 +81,8 @@ export class SwarmNode implements NodeBackend {
       for (const listener of this.#commitListeners) listener(changes);
     };
     this.memory = new MemoryCredentials(options.credentialsDir ?? getMemoryDirectory(options.stateDir, "credentials"));
-    this.#options = { ...options, onCommit, memory: this.memory };
+    const onEvicted = (reason: string): void => void this.#leaveAfterEviction(reason).catch(options.onFatal);
+    this.#options = { ...options, onCommit, onEvicted, memory: this.memory };
     this.#settled = this.#waitForFirstLeader();
   }
 
@@ -265,6 +267,24 @@ export class SwarmNode implements NodeBackend {
     } catch (error) {
       this.#failFatally(error);
     }
+  }
+
+  async #leaveAfterEviction(reason: string): Promise<void> {
+    this.#options.log.error(reason);
+    await this.#resumed.promise;
+    if (this.#membership.kind !== "member") return;
+    await this.leave(true, AbortSignal.timeout(leaveRaftTimeoutMs));
+    this.#membership = { kind: "outside", error: reason };
+  }
+
+  async probeManagers(signal: AbortSignal): Promise<ManagerProbe> {
+    await this.#resumed.promise;
+    const membership = this.#membership;
+    if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (membership.kind !== "member") throw new SkeinError("NOT_MANAGER", {});
+    if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
+    const { probeManagers } = await import("./probe-managers.ts");
+    return await probeManagers(membership.member.manager, signal);
   }
 
   #requireSafeToLeave(membership: Membership & { kind: "locked" | "member" }): void {

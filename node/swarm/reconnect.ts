@@ -25,10 +25,7 @@ export async function reconnect(member: Member, address: string, signal: AbortSi
   // production cluster.
   const current = currentLeaders.find((other) => other !== "" && other !== leader);
   if (current !== undefined) {
-    const fix =
-      current === member.identity.advertiseAddress
-        ? 'that leader is this node. If the copy has replaced this swarm, run "skein swarm leave --force", which stops this node\'s containers and keeps its volumes, and then join the copy'
-        : 'run "systemctl stop skeind.socket skeind" on the previous managers first';
+    const fix = `if the copy is no drill, run "skein swarm resume" on it, and the previous managers will join it`;
     const reason = `this node's swarm still has a leader at ${current}, and ${address} belongs to a copy of that swarm: ${fix}`;
     throw new SkeinError("CONFLICT", { reason });
   }

@@ -1,4 +1,5 @@
 import { assertPresent } from "../../base/assert.ts";
+import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import { getFamily } from "../../base/ip/address.ts";
 import type { InitRequest } from "../../manager/api/backend.ts";
@@ -12,6 +13,7 @@ import { type Addresses, isLocalAddress } from "../host/address.ts";
 import { Member } from "../member/member.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
+import { probeManagers } from "./probe-managers.ts";
 import { type applySettings, prepareSettings } from "./recovery-settings.ts";
 import { type NodeOptions, toAddressFields } from "./start-member.ts";
 
@@ -36,7 +38,7 @@ export async function prepareRecovery(
   { request, addresses }: { readonly request: InitRequest; readonly addresses: Addresses },
   options: NodeOptions,
 ): Promise<Recovery> {
-  const cluster = requireLostQuorum(manager);
+  const cluster = await requireLostQuorum(manager);
   const family = getFamily(identity.dataPathAddress);
   if (getFamily(addresses.dataPath) !== family) {
     const reason = `this swarm uses IPv${family} between nodes: specify an IPv${family} address with --advertise-addr`;
@@ -81,7 +83,7 @@ export async function recover(
     ...last,
     ...certificateFields,
     ...addresses,
-    raft: { ...assertPresent(last.raft, "a manager's Raft ID"), ...raft },
+    raft: { ...omit(assertPresent(last.raft, "a manager's Raft ID"), ["replacedBy"]), ...raft },
   };
   await writeIdentity(options.stateDir, identity);
   const recoveredMember = new Member(identity, options);
@@ -105,15 +107,18 @@ export function getPreviousAddresses(identity: Identity, request: InitRequest): 
   return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
 }
 
-function requireLostQuorum(manager: Manager | undefined): Cluster {
+async function requireLostQuorum(manager: Manager | undefined): Promise<Cluster> {
   const cluster = manager?.store.state.cluster();
   if (manager === undefined || cluster === undefined) {
     throw new SkeinError("BAD_REQUEST", {
       reason: "this manager has not received the cluster state yet: run the recovery on another manager",
     });
   }
-  const { leaderId, members } = manager.raft.status();
-  if (leaderId === 0 || members.filter(({ learner }) => !learner).length === 1) return cluster;
+  const { id, members } = manager.raft.status();
+  if (members.every((member) => member.learner !== (member.id === id))) return cluster; // This manager is the only voter.
+  // The others may have a leader that cannot reach this manager, and the recovery would replace that leader.
+  const probe = manager.hasLeader ? undefined : await probeManagers(manager, AbortSignal.timeout(recoveryTimeoutMs));
+  if (probe?.Others.every(({ HasLeader }) => !HasLeader) === true) return cluster;
   throw new SkeinError("BAD_REQUEST", {
     reason:
       "cannot force a new cluster while the swarm has a leader. To remove a manager that has failed permanently, run " +

@@ -1214,6 +1214,102 @@ export namespace skein {
         }
 
         /**
+         * Properties of a GenerationClaim.
+         * @deprecated Use skein.v1.GenerationClaim.$Properties instead.
+         */
+        interface IGenerationClaim extends skein.v1.GenerationClaim.$Properties {
+        }
+
+        /** Represents a GenerationClaim. */
+        class GenerationClaim {
+
+            /**
+             * Constructs a new GenerationClaim.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.GenerationClaim.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GenerationClaim clusterId. */
+            clusterId: string;
+
+            /** GenerationClaim nodeId. */
+            nodeId: string;
+
+            /** GenerationClaim number. */
+            number: number;
+
+            /** GenerationClaim recoveredBy. */
+            recoveredBy: string;
+
+            /** GenerationClaim leaderAddress. */
+            leaderAddress: string;
+
+            /**
+             * Creates a new GenerationClaim instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GenerationClaim instance
+             */
+            static create(properties: skein.v1.GenerationClaim.$Shape): skein.v1.GenerationClaim & skein.v1.GenerationClaim.$Shape;
+            static create(properties?: skein.v1.GenerationClaim.$Properties): skein.v1.GenerationClaim;
+
+            /**
+             * Encodes the specified GenerationClaim message. Does not implicitly {@link skein.v1.GenerationClaim.verify|verify} messages.
+             * @param message GenerationClaim message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.GenerationClaim.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GenerationClaim message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.GenerationClaim & skein.v1.GenerationClaim.$Shape} GenerationClaim
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.GenerationClaim & skein.v1.GenerationClaim.$Shape;
+
+            /**
+             * Gets the type url for GenerationClaim
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace GenerationClaim {
+
+            /** Properties of a GenerationClaim. */
+            interface $Properties {
+
+                /** GenerationClaim clusterId */
+                clusterId?: (string|null);
+
+                /** GenerationClaim nodeId */
+                nodeId?: (string|null);
+
+                /** GenerationClaim number */
+                number?: (number|null);
+
+                /** GenerationClaim recoveredBy */
+                recoveredBy?: (string|null);
+
+                /** GenerationClaim leaderAddress */
+                leaderAddress?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GenerationClaim. */
+            type $Shape = skein.v1.GenerationClaim.$Properties;
+        }
+
+        /**
          * Properties of a ReadPointRequest.
          * @deprecated Use skein.v1.ReadPointRequest.$Properties instead.
          */
@@ -4587,6 +4683,9 @@ export namespace skein {
             /** Calls Ping. */
             ping: skein.v1.Managers.Ping;
 
+            /** Calls CompareGenerations. */
+            compareGenerations: skein.v1.Managers.CompareGenerations;
+
             /** Calls Forward. */
             forward: skein.v1.Managers.Forward;
 
@@ -4652,6 +4751,25 @@ export namespace skein {
               readonly path: "/skein.v1.Managers/Ping";
               readonly requestType: "PingRequest";
               readonly responseType: "PingResponse";
+              readonly requestStream: undefined;
+              readonly responseStream: undefined;
+            };
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#compareGenerations}.
+             * @param error Error, if any
+             * @param [response] GenerationClaim
+             */
+            type CompareGenerationsCallback = (error: (Error|null), response?: skein.v1.GenerationClaim) => void;
+
+            /** Calls CompareGenerations. */
+            type CompareGenerations = {
+              (request: skein.v1.IGenerationClaim, callback: skein.v1.Managers.CompareGenerationsCallback): void;
+              (request: skein.v1.IGenerationClaim): Promise<skein.v1.GenerationClaim>;
+              readonly name: "CompareGenerations";
+              readonly path: "/skein.v1.Managers/CompareGenerations";
+              readonly requestType: "GenerationClaim";
+              readonly responseType: "GenerationClaim";
               readonly requestStream: undefined;
               readonly responseStream: undefined;
             };

@@ -2931,6 +2931,252 @@ export const skein = $root.skein = (() => {
             return PingResponse;
         })();
 
+        v1.GenerationClaim = (function() {
+
+            /**
+             * Properties of a GenerationClaim.
+             * @typedef {Object} skein.v1.GenerationClaim.$Properties
+             * @property {string|null} [clusterId] GenerationClaim clusterId
+             * @property {string|null} [nodeId] GenerationClaim nodeId
+             * @property {number|null} [number] GenerationClaim number
+             * @property {string|null} [recoveredBy] GenerationClaim recoveredBy
+             * @property {string|null} [leaderAddress] GenerationClaim leaderAddress
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a GenerationClaim.
+             * @memberof skein.v1
+             * @interface IGenerationClaim
+             * @augments skein.v1.GenerationClaim.$Properties
+             * @deprecated Use skein.v1.GenerationClaim.$Properties instead.
+             */
+
+            /**
+             * Shape of a GenerationClaim.
+             * @typedef {skein.v1.GenerationClaim.$Properties} skein.v1.GenerationClaim.$Shape
+             */
+
+            /**
+             * Constructs a new GenerationClaim.
+             * @memberof skein.v1
+             * @classdesc Represents a GenerationClaim.
+             * @constructor
+             * @param {skein.v1.GenerationClaim.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const GenerationClaim = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * GenerationClaim clusterId.
+             * @member {string} clusterId
+             * @memberof skein.v1.GenerationClaim
+             * @instance
+             */
+            GenerationClaim.prototype.clusterId = "";
+
+            /**
+             * GenerationClaim nodeId.
+             * @member {string} nodeId
+             * @memberof skein.v1.GenerationClaim
+             * @instance
+             */
+            GenerationClaim.prototype.nodeId = "";
+
+            /**
+             * GenerationClaim number.
+             * @member {number} number
+             * @memberof skein.v1.GenerationClaim
+             * @instance
+             */
+            GenerationClaim.prototype.number = 0;
+
+            /**
+             * GenerationClaim recoveredBy.
+             * @member {string} recoveredBy
+             * @memberof skein.v1.GenerationClaim
+             * @instance
+             */
+            GenerationClaim.prototype.recoveredBy = "";
+
+            /**
+             * GenerationClaim leaderAddress.
+             * @member {string} leaderAddress
+             * @memberof skein.v1.GenerationClaim
+             * @instance
+             */
+            GenerationClaim.prototype.leaderAddress = "";
+
+            /**
+             * Creates a new GenerationClaim instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.GenerationClaim
+             * @static
+             * @param {skein.v1.GenerationClaim.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.GenerationClaim} GenerationClaim instance
+             * @type {{
+             *   (properties: skein.v1.GenerationClaim.$Shape): skein.v1.GenerationClaim & skein.v1.GenerationClaim.$Shape;
+             *   (properties?: skein.v1.GenerationClaim.$Properties): skein.v1.GenerationClaim;
+             * }}
+             */
+            GenerationClaim.create = function(properties) {
+                return new GenerationClaim(properties);
+            };
+
+            /**
+             * Encodes the specified GenerationClaim message. Does not implicitly {@link skein.v1.GenerationClaim.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.GenerationClaim
+             * @static
+             * @param {skein.v1.GenerationClaim.$Properties} message GenerationClaim message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            GenerationClaim.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.clusterId);
+                if (message.nodeId != null && $Object.hasOwnProperty.call(message, "nodeId") && message.nodeId !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.nodeId);
+                if (message.number != null && $Object.hasOwnProperty.call(message, "number") && !$Object.is(message.number, 0))
+                    writer.uint32(/* id 3, wireType 1 =*/25).double(message.number);
+                if (message.recoveredBy != null && $Object.hasOwnProperty.call(message, "recoveredBy") && message.recoveredBy !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.recoveredBy);
+                if (message.leaderAddress != null && $Object.hasOwnProperty.call(message, "leaderAddress") && message.leaderAddress !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.leaderAddress);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a GenerationClaim message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.GenerationClaim
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.GenerationClaim & skein.v1.GenerationClaim.$Shape} GenerationClaim
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            GenerationClaim.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.GenerationClaim();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.nodeId = value;
+                            else
+                                delete message.nodeId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.number = value;
+                            else
+                                delete message.number;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.recoveredBy = value;
+                            else
+                                delete message.recoveredBy;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.leaderAddress = value;
+                            else
+                                delete message.leaderAddress;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for GenerationClaim
+             * @function getTypeUrl
+             * @memberof skein.v1.GenerationClaim
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            GenerationClaim.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.GenerationClaim";
+            };
+
+            return GenerationClaim;
+        })();
+
         v1.ReadPointRequest = (function() {
 
             /**
@@ -11097,6 +11343,47 @@ export const skein = $root.skein = (() => {
                 path: { value: "/skein.v1.Managers/Ping" },
                 requestType: { value: "PingRequest" },
                 responseType: { value: "PingResponse" },
+                requestStream: { value: $undefined },
+                responseStream: { value: $undefined }
+            });
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#compareGenerations}.
+             * @memberof skein.v1.Managers
+             * @typedef CompareGenerationsCallback
+             * @type {function}
+             * @param {Error|null} error Error, if any
+             * @param {skein.v1.GenerationClaim} [response] GenerationClaim
+             */
+
+            /**
+             * Calls CompareGenerations.
+             * @memberof skein.v1.Managers
+             * @typedef CompareGenerations
+             * @type {{
+             *   (request: skein.v1.IGenerationClaim, callback: skein.v1.Managers.CompareGenerationsCallback): void;
+             *   (request: skein.v1.IGenerationClaim): Promise<skein.v1.GenerationClaim>;
+             *   readonly name: "CompareGenerations";
+             *   readonly path: "/skein.v1.Managers/CompareGenerations";
+             *   readonly requestType: "GenerationClaim";
+             *   readonly responseType: "GenerationClaim";
+             *   readonly requestStream: undefined;
+             *   readonly responseStream: undefined;
+             * }}
+             */
+
+            /**
+             * Calls CompareGenerations.
+             * @name skein.v1.Managers#compareGenerations
+             * @type {skein.v1.Managers.CompareGenerations}
+             */
+            $Object.defineProperties(Managers.prototype.compareGenerations = function(request, callback) {
+                return $protobuf.rpc.Service.prototype.rpcCall.call(this, Managers.prototype.compareGenerations, $root.skein.v1.GenerationClaim, $root.skein.v1.GenerationClaim, request, callback);
+            }, {
+                name: { value: "CompareGenerations" },
+                path: { value: "/skein.v1.Managers/CompareGenerations" },
+                requestType: { value: "GenerationClaim" },
+                responseType: { value: "GenerationClaim" },
                 requestStream: { value: $undefined },
                 responseStream: { value: $undefined }
             });

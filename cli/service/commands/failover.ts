@@ -14,7 +14,7 @@ import { type Progress, waitFor } from "../../../client/wait.ts";
 import type { Node, Service } from "../../../model/api/responses.ts";
 import type { ServiceFailover, StandbyStatus, VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { type Context, command } from "../../command.ts";
-import { confirmDataLoss } from "../../confirm.ts";
+import { confirm, confirmDataLoss } from "../../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../flag.ts";
 import { fetchStandbyCopies } from "../../volume/standby-copies.ts";
 import { reportMove } from "./move.ts";
@@ -24,7 +24,11 @@ const flags = {
   quiet: boolFlag("Suppress progress output", "q"),
   yes: boolFlag("Accept the loss of recent writes without a prompt", "y"),
 };
-type Options = FlagValues<typeof flags> & { readonly copyId?: string };
+type Options = Partial<FlagValues<typeof flags>> & {
+  readonly copyId?: string;
+  /** Prompts for each replica, and skips a replica that the user declines. */
+  readonly confirmsEach?: boolean;
+};
 
 export const failover = command({
   usage: "service failover [OPTIONS] SERVICE",
@@ -104,7 +108,7 @@ export const nodeFailover = command({
 });
 
 /** Warns about the node's volumes that services use and that no failover covers. */
-async function reportRemainingVolumes(
+export async function reportRemainingVolumes(
   { api, terminal }: Context,
   nodeId: string | undefined,
   replicas: readonly StandbyStatus[],
@@ -127,11 +131,15 @@ async function warnAboutDenials({ api, terminal }: Context, replicas: readonly S
     });
 }
 
-async function failOver(context: Context, replicas: readonly StandbyStatus[], options: Options): Promise<number> {
+export async function failOver(
+  context: Context,
+  replicas: readonly StandbyStatus[],
+  options: Options,
+): Promise<number> {
   const { terminal } = context;
   const { copyId } = options;
   const describe = copyId === undefined ? describeFailover : describeSelection;
-  const usable = replicas.filter(({ Copy, Obstacle }) => Copy !== undefined && Obstacle === undefined);
+  let usable = replicas.filter(({ Copy, Obstacle }) => Copy !== undefined && Obstacle === undefined);
   for (const status of replicas) {
     const isUsable = usable.includes(status);
     (isUsable ? terminal.print : terminal.warn)(`${escapeLine(describe(status))}\n`);
@@ -151,7 +159,11 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
   const lost = usable.find(({ IsSourceLost }) => IsSourceLost);
   if (lost !== undefined && lost.IsVolumeMissing !== true)
     terminal.printLine(escapeLine(`Make sure that ${formatSource(lost)} is off, or that no client can reach it.`));
-  if (lost !== undefined || (copyId !== undefined && usable.length > 0)) {
+  if (options.confirmsEach === true && options.yes !== true && process.stdin.isTTY) {
+    const accepted = await selectReplicas(context, usable);
+    if (accepted.length < usable.length) exitCode = 1;
+    usable = accepted;
+  } else if (lost !== undefined || (copyId !== undefined && usable.length > 0)) {
     const unattendedError = "the failover would lose the most recent writes: add --yes to accept that";
     await confirmDataLoss(context, { yes: options.yes, unattendedError });
   }
@@ -181,6 +193,15 @@ async function failOver(context: Context, replicas: readonly StandbyStatus[], op
     }),
   );
   return (await waitForServices(context, targets, { quiet: options.quiet })) || exitCode;
+}
+
+async function selectReplicas(context: Context, replicas: readonly StandbyStatus[]): Promise<StandbyStatus[]> {
+  const accepted: StandbyStatus[] = [];
+  for (const status of replicas) {
+    const question = `Switch ${status.ServiceName}.${status.Slot} to its standby copy?`;
+    if (await confirm(context, escapeLine(question))) accepted.push(status);
+  }
+  return accepted;
 }
 
 async function reportFailover(context: Context, { ID, Spec }: Service, { quiet }: Options): Promise<void> {

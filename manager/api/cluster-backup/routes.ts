@@ -15,6 +15,12 @@ export function localBackupRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/skein/v1/restore", role: "admin", handle: restore },
     { method: "POST", path: "/skein/v1/reconnect", role: "admin", handle: reconnect },
+    {
+      method: "GET",
+      path: "/skein/v1/managers",
+      role: "admin",
+      handle: async ({ node }, { signal }) => json(200, await node.probeManagers(signal)),
+    },
   ];
 }
 

@@ -21,6 +21,7 @@ import {
   findPreviousEntryProblems,
 } from "./node-problem.ts";
 import { findQuorumProblems } from "./quorum-problem.ts";
+import { findRecoveryProblems } from "./recovery-problem.ts";
 import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
@@ -56,23 +57,8 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
     ...features.flatMap(({ findClusterProblems }) => findClusterProblems?.(view, now) ?? []),
-    ...checkRestore(view),
+    ...findRecoveryProblems(view, now),
   ];
-}
-
-/**
- * Warns while scheduled jobs are suspended after a restore. Otherwise nightly jobs, such as database backups, would
- * stay stopped without anyone noticing.
- */
-function checkRestore(view: View): readonly Problem[] {
-  const since = view.cluster()?.schedulesSuspendedAt;
-  if (since === undefined) return [];
-  const about = { kind: "swarm", id: "", name: "restore" } as const;
-  const [title, cause] = [
-    "Scheduled jobs, backups and certificate orders are suspended",
-    "the cluster was restored from a backup",
-  ];
-  return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
 }
 
 function checkNode(node: Node): readonly Problem[] {

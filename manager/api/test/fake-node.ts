@@ -85,6 +85,10 @@ export class FakeNode implements NodeBackend {
     throw new SkeinError("NOT_IN_SWARM", {});
   }
 
+  async probeManagers(): Promise<never> {
+    throw new SkeinError("NOT_MANAGER", {});
+  }
+
   async leave(force: boolean): Promise<void> {
     this.leaves.push(force);
   }

@@ -1,15 +1,22 @@
+import { assertPresent } from "../../../base/assert.ts";
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import type { NodeId } from "../../../base/id.ts";
 import type { SuspendedWork } from "../../../model/cluster/backup.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
+import { getNextGeneration, listReplacedManagers, mayBeDrill } from "../../../model/cluster/generation.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isOrWillBeManager } from "../../../model/node/node.ts";
+import { voterLabel } from "../../../model/node/voter.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getVolumeStoreBinding } from "../../volume/copies.ts";
-import { done, getCluster } from "../check.ts";
+import { done, getCluster, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
+import { observe } from "../observe.ts";
 import { failUnfinishedReleases } from "../service/held-update.ts";
 import { joinNode, takeOver } from "./node.ts";
 
@@ -27,6 +34,7 @@ export function adoptBackup(
   const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isOrWillBeManager).map(({ id }) => id);
+  draft.put("cluster", { ...getCluster(draft), restoredAt: context.now });
   resumeFromOlderState(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost }, context);
   if (listScheduledJobs(draft).length > 0 || listWorkToSuspend(draft, context.features).length > 0)
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
@@ -42,7 +50,11 @@ export function resumeFromOlderState(
   command: Command & { kind: "takeOver" },
   context: Context,
 ): CommandResult {
+  recordRecovery(draft, command, context.now);
+  const hadNoVote = draft.node(command.nodeId)?.manager?.isNonVoter === true;
   takeOver(draft, command);
+  const [voterId, ...others] = command.lost;
+  if (hadNoVote && voterId !== undefined && others.length === 0) swapPair(draft, command.nodeId, voterId, context);
   for (const { onClusterRestore } of context.features) onClusterRestore?.(draft, context.now);
   failUnfinishedReleases(draft);
   // Volumes may have been moved, recovered or deleted since this state, so placement waits for new reports.
@@ -58,15 +70,42 @@ export function resumeFromOlderState(
   return done;
 }
 
+/** Lets the failed voter of two managers return as the manager without a vote. */
+function swapPair(draft: Draft, survivorId: NodeId, voterId: NodeId, context: Context): void {
+  const [survivor, voter] = [requireRow(draft, "node", survivorId), requireRow(draft, "node", voterId)];
+  draft.put("node", { ...survivor, spec: { ...survivor.spec, Labels: omit(survivor.spec.Labels, [voterLabel]) } });
+  const Labels = { ...voter.spec.Labels, [voterLabel]: "false" };
+  draft.put("node", { ...voter, spec: { ...voter.spec, Role: "manager", Labels } });
+  // The user has declared this server lost, so its tasks need not wait for the grace period after an election.
+  observe(draft, { kind: "nodeStatus", nodeId: voterId, state: "down", message: "replaced by a failover" }, context);
+}
+
+/** Starts a new generation, unless this may be a drill, and stores the addresses that must be notified of it. */
+function recordRecovery(draft: Draft, { nodeId, lost }: Command & { kind: "takeOver" }, now: Instant): void {
+  const cluster = getCluster(draft);
+  const replacedManagers = [
+    ...listReplacedManagers(draft, now).filter((earlier) => !lost.includes(earlier.nodeId)),
+    ...lost.flatMap((id) => {
+      const address = draft.node(id)?.manager?.address;
+      return address === undefined ? [] : [{ nodeId: id, address, at: now }];
+    }),
+  ].filter((manager) => manager.nodeId !== nodeId);
+  const generation = mayBeDrill(cluster) ? {} : { generation: getNextGeneration(cluster, nodeId, now) };
+  draft.put("cluster", { ...cluster, ...generation, replacedManagers });
+}
+
 /** Returns the scheduled work of features that a restore of this cluster state suspends. */
 export function listWorkToSuspend(view: View, features: Context["features"]): readonly SuspendedWork[] {
   return features.flatMap(({ findWorkToSuspend }) => findWorkToSuspend?.(view) ?? []);
 }
 
-export function resumeSchedules(draft: Draft): CommandResult {
-  const { schedulesSuspendedAt, ...cluster } = getCluster(draft);
-  if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended"] };
-  draft.put("cluster", cluster);
+/** Confirms that a restore is no drill. The cluster then replaces the cluster that the backup was made of. */
+export function resumeSchedules(draft: Draft, _command: unknown, { now }: Pick<Context, "now">): CommandResult {
+  const cluster = getCluster(draft);
+  if (!mayBeDrill(cluster)) return { warnings: ["scheduled jobs are not suspended"] };
+  const manager = assertPresent([...draft.nodes()].find(isOrWillBeManager), "a manager");
+  const generation = getNextGeneration(cluster, manager.id, now);
+  draft.put("cluster", { ...omit(cluster, ["schedulesSuspendedAt", "restoredAt"]), generation });
   return done;
 }
 

@@ -64,6 +64,7 @@ export function planBackupJob(view: View, input: BackupInput): VolumesJob | Dump
   const description: BackupDescription = {
     id: runId,
     clusterId: view.cluster()?.id ?? "",
+    generation: view.cluster()?.generation?.number,
     service: service.spec.Name,
     slot,
     time: now,

@@ -72,7 +72,7 @@ beforeAll(async () => {
 });
 afterAll(() => single.close());
 
-const callerOf = { anybody: "nobody", node: "worker", manager: "manager", peer: "manager" } as const;
+const callerOf = { anybody: "nobody", node: "worker", manager: "manager", peer: "manager", rival: "manager" } as const;
 
 test.each(methods.map((method) => ({ path: method.path, method })))(
   "survives malformed messages sent to $path",

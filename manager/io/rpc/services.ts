@@ -8,7 +8,7 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
 import { attach, detach } from "../../api/standalone/attachment.ts";
-import { requireIdentity, requireWorkerIdentity } from "../../authz/node-rpc.ts";
+import { isDemotedManager, requireIdentity, requireWorkerIdentity } from "../../authz/node-rpc.ts";
 import type { Signer } from "../../ca/io/signer.ts";
 import { issueCertificate } from "../certificates/authority.ts";
 import { PreviousKeyHandler } from "../certificates/previous-unlock-key.ts";
@@ -17,6 +17,7 @@ import type { TunnelCall } from "../dispatcher/tunnels.ts";
 import { serveForward } from "../forwarding/forward.ts";
 import type { Leader } from "../leader/leader.ts";
 import type { Manager } from "../manager.ts";
+import type { GenerationClaim } from "../membership/generation-guard.ts";
 import { addManager, removeManager } from "../membership/join-leave.ts";
 import { unary } from "./calls.ts";
 
@@ -56,6 +57,12 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       return {};
     }),
     ping: unary(() => Promise.resolve(buildPingResponse(manager()))),
+    compareGenerations: unary((claim: GenerationClaim, call) => {
+      const current = manager();
+      if (claim.nodeId === requireIdentity(call).nodeId && !isDemotedManager(current.store.state, call))
+        current.receiveClaim(claim);
+      return Promise.resolve(current.generations.claim);
+    }),
     forward: (call: Parameters<typeof serveForward>[0]) => {
       serveForward(call, (request, signal) => {
         const current = manager();
@@ -127,7 +134,7 @@ function startStream(call: SessionCall | TunnelCall, start: () => void): void {
 }
 
 function buildPingResponse(manager: Manager): skein.v1.PingResponse.$Properties {
-  const { leaderAddress = "" } = manager.raft.status();
+  const { leaderAddress = "" } = manager;
   return Object.assign(
     { nodeId: manager.self, leaderAddress },
     ...manager.monitors.map((monitor) => monitor.getPingFields()),

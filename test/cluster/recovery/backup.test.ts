@@ -96,20 +96,6 @@ test("reconnects the existing nodes after a restore at a new address", async () 
   await joined(restored, "m3");
 });
 
-test("tells a returning single manager to leave, because it cannot reconnect after a restore", async () => {
-  const first = await firstManager();
-  await joined(first, "w1");
-  await backUp(first);
-  const restored = await cluster.start("r1");
-  expect((await restore(restored)).stdout).toMatch(/previous manager .* continues as a separate cluster/);
-  const { stderr } = await run(first, "swarm", "reconnect", restored.address);
-  expect(stderr).toMatch(/that leader is this node.*"skein swarm leave --force"/);
-  expect(await run(first, "swarm", "leave", "--force")).toMatchObject({ exitCode: 0 });
-  const { Worker } = (await restored.request("GET", "/swarm")).body.JoinTokens;
-  expect(await run(first, "swarm", "join", "--token", Worker, restored.address)).toMatchObject({ exitCode: 0 });
-  await until("the previous manager to be ready", () => isReady(restored, first));
-});
-
 test("reports that a backup lacks the layers of pushed images, and accepts these images again", async () => {
   const first = await firstManager();
   await until("the manager to be ready", () => isReady(first, first));

@@ -3,6 +3,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
 import {
   findDefaultBackup,
+  isFromReplacedManager,
   isInFuture,
   type StoredBackup,
   toTagValue,
@@ -246,6 +247,8 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
   const risks = [
     isInFuture(backup.time, manager.now()) && "the backup's timestamp is in the future, so its age is unknown",
     backup.clusterId !== manager.view().cluster()?.id && "the backup was made by another cluster",
+    isFromReplacedManager(backup, manager.view().cluster()) &&
+      "the backup was made by a replaced manager after the recovery, so it lacks the writes of this cluster",
     backup.service !== service.spec.Name && `the backup was made by service ${backup.service}`,
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
     isDump(backup) &&

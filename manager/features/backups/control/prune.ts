@@ -150,6 +150,7 @@ export function listExpiredSnapshots(
 ): readonly string[] {
   return selectExpiredSnapshots(snapshots, {
     clusterId: view.cluster()?.id ?? "",
+    generation: view.cluster()?.generation?.number,
     service: run.service?.name,
     keep: getRetention(view, run),
     inUse: new Set([

@@ -109,7 +109,8 @@ export function startRun(
   if (run.kind === "prune" || (run.kind === "verify" && run.backup === undefined)) {
     draft.put("backupRun", { ...run, step: "list" });
   } else if (replica === undefined) {
-    const description = { id: run.id, clusterId: draft.cluster()?.id ?? "", slot: 0, time: now };
+    const { id: clusterId = "", generation } = draft.cluster() ?? {};
+    const description = { id: run.id, clusterId, generation: generation?.number, slot: 0, time: now };
     const tags = formatTags({ ...description, ...(run.isScheduled && { isScheduled: true }) }, { partCount: 1 });
     assignJob(draft, run, "store", { kind: "state", tags, expects: getRepositoryExpectation(draft, run) });
   } else if (run.kind !== "backup") {

@@ -1,0 +1,15 @@
+/** The response of `GET /skein/v1/managers`: the other managers, as seen from the manager that received the request. */
+export interface ManagerProbe {
+  readonly IsLeader: boolean;
+  readonly HasLeader: boolean;
+  readonly Others: readonly ProbedManager[];
+}
+
+export interface ProbedManager {
+  readonly ID: string;
+  readonly Hostname: string;
+  readonly Address: string;
+  /** Whether the host responds on the manager's port, even if only by refusing the connection. */
+  readonly IsHostUp: boolean;
+  readonly HasLeader: boolean;
+}

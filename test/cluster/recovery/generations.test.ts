@@ -1,0 +1,114 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { skein } from "../../../cli/test/session.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { startPair, waitForVotes } from "../harness/managers.ts";
+
+/* Covers managers that return after a recovery has replaced them, and skein swarm failover. */
+
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+const run = (node: TestNode, line: string) =>
+  skein(line.split(" "), { host: `unix://${node.socket}`, directory: cluster.directory });
+const idOf = ({ node }: TestNode) => node.state().nodeId;
+const countStarts = ({ engine }: TestNode): number => engine.calls.filter((call) => call.startsWith("start")).length;
+const untilReady = (leader: TestNode, node: TestNode) =>
+  until(`${node.name} to be ready`, async () => {
+    return (await leader.request("GET", `/nodes/${idOf(node)}`)).body.Status?.State === "ready";
+  });
+const untilStopped = ({ engine }: TestNode) =>
+  until("the task to stop", async () => engine.calls.some((call) => /^(stop|kill|remove)/.test(call)));
+
+async function startTask(leader: TestNode, Name: string, node: TestNode): Promise<void> {
+  const before = countStarts(node);
+  const Placement = { Constraints: [`node.id==${idOf(node)}`] };
+  const spec = { Name, TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement } };
+  expect((await leader.request("POST", "/services/create", spec)).status).toBe(201);
+  await until("the task to start", async () => countStarts(node) > before);
+}
+
+/** Returns a single manager with a task that its backup lacks, and a restore of that backup at another address. */
+async function restoreBeside(): Promise<readonly [TestNode, TestNode]> {
+  const first = await cluster.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  writeFileSync(join(cluster.directory, "key"), (await run(first, "swarm backup swarm.age")).stdout);
+  await startTask(first, "late", first);
+  const restored = await cluster.start("r1");
+  expect((await run(restored, "swarm restore --key-file key swarm.age")).stdout).toContain("skein swarm resume");
+  return [first, restored];
+}
+
+test("replaces the original manager only after `swarm resume`, even if the drill forces a new cluster", async () => {
+  const [first, restored] = await restoreBeside();
+  expect(await run(restored, "swarm init --force-new-cluster")).toMatchObject({ exitCode: 0 });
+  expect(restored.node.appliedRows()?.cluster()?.generation).toBeUndefined();
+  expect((await run(first, `swarm reconnect ${restored.address}`)).stderr).toContain('run "skein swarm resume"');
+  await startTask(first, "during-drill", first);
+
+  await run(restored, "swarm resume");
+  await until("the manager to become a worker", async () => first.node.state().role === "worker");
+  await untilStopped(first);
+  await untilReady(restored, first);
+});
+
+test("makes a replaced manager leave if the recovered cluster has removed it", async () => {
+  const [first, restored] = await restoreBeside();
+  expect(await run(restored, `node rm --force ${idOf(first)}`)).toMatchObject({ exitCode: 0 });
+  await run(restored, "swarm resume");
+  const error = await until("the manager to leave", async () => first.node.state().error);
+  expect(error).toMatch(/has replaced it as the manager.*was removed from this swarm/);
+  expect(first.node.state().local).toBe("inactive");
+  await untilStopped(first);
+});
+
+test("lets the later of two restores of one backup replace the earlier restore", async () => {
+  const [first, earlier] = await restoreBeside();
+  await first.stop();
+  await run(earlier, "swarm resume");
+  await earlier.stop();
+  const later = await cluster.start("r2");
+  // The address of the original manager is the only address that both restores have.
+  await run(
+    later,
+    `swarm restore --key-file key --advertise-addr ${first.address} --listen-addr ${first.address} swarm.age`,
+  );
+  await run(later, "swarm resume");
+  const back = await cluster.start("r1");
+  await until("the earlier restore to leave", async () => back.node.state().local === "inactive");
+  expect(later.node.isLeader).toBe(true);
+});
+
+test("fails over to the manager without a vote, and makes the returning leader the manager without a vote", async () => {
+  const [first, joined] = await startPair(cluster);
+  await waitForVotes(first, [first], [joined]);
+  await startTask(first, "web", first);
+  expect((await run(joined, "swarm failover --yes")).stderr).toContain("the cluster has a leader");
+  expect((await run(joined, "swarm init --force-new-cluster")).stderr).toContain("while the swarm has a leader");
+  await first.stop();
+  await joined.stop();
+  const second = await cluster.start("m2");
+  expect((await run(second, "node ls")).stderr).toContain('run "skein swarm failover"');
+  expect((await run(second, "swarm failover")).stderr).toContain("add --yes");
+  expect(second.node.isLeader).toBe(false);
+
+  const { stdout, stderr, exitCode } = await run(second, "swarm failover --yes");
+  expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: expect.stringContaining("is now the leader") });
+  expect(stderr).toContain("is running, so its containers may still accept writes");
+  expect((await run(second, "swarm failover --yes")).stdout).toContain("already the leader");
+  await run(second, "service rm web");
+
+  const back = await cluster.start("m1");
+  await waitForVotes(second, [second], [back]);
+  await untilStopped(back);
+  await untilReady(second, back);
+
+  await second.stop();
+  await until("the loss to be noticed", async () => !back.node.hasLeader);
+  expect(await run(back, "swarm failover --yes")).toMatchObject({ exitCode: 0 });
+  await waitForVotes(back, [back], [await cluster.start("m2")]);
+});
