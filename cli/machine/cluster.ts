@@ -18,6 +18,10 @@ export function isManager(node: Node): boolean {
   return node.ManagerStatus !== undefined;
 }
 
+export function isVoter(node: Node): boolean {
+  return isManager(node) && node.ManagerStatus?.NonVoter !== true;
+}
+
 export function isReachable(node: Node): boolean {
   return node.ManagerStatus?.Reachability === "reachable";
 }

@@ -34,18 +34,26 @@ export const init = command({
     "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again.",
   examples: [
     ["skein machine init root@192.0.2.11", "Create a cluster with one manager"],
+    ["skein machine init --no-vote ops@m1 ops@m2", "Create a cluster on two servers"],
     ["skein machine init --name prod ops@m1 ops@m2 ops@m3 ops@w1", "Create a cluster with three managers and a worker"],
   ],
   next: "skein stack deploy -c compose.yml NAME",
   flags: {
     name: stringFlag('Name of the context to create (default "skein")'),
     managers: uintFlag("Number of hosts that become managers (default 3, or 1 if there are fewer than three hosts)"),
+    "no-vote": boolFlag("Make the second host a manager without a vote (recommended for two servers)"),
     version: versionFlag,
     ...joinFlags,
   },
   arguments: { min: 1 },
   run: async (context, values, targets) => {
-    const { name = "skein", managers: managerCount = targets.length < 3 ? 1 : 3 } = values;
+    const noVote = values["no-vote"] === true;
+    const { name = "skein", managers: managerCount = noVote ? 2 : targets.length < 3 ? 1 : 3 } = values;
+    if (noVote && (managerCount !== 2 || targets.length < 2))
+      throw new CliError(
+        "--no-vote makes the first two hosts the managers: specify two hosts or more, and omit --managers",
+        125,
+      );
     if (managerCount < 1 || managerCount > targets.length)
       throw new CliError(`invalid --managers: specify a number from 1 to ${targets.length} (the number of hosts)`, 125);
     if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default")
@@ -62,7 +70,7 @@ export const init = command({
             `the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``,
           ]
         : [];
-    return join(context, values, addresses, { managerCount, cluster: undefined, problems }, name);
+    return join(context, values, addresses, { managerCount, noVote, cluster: undefined, problems }, name);
   },
 });
 
@@ -73,15 +81,23 @@ export const add = command({
     "Check the servers over SSH, install Docker Engine and the cluster's version of Skein, and join the servers to the current cluster. Then run 'skein doctor'. " +
     "New managers are added to the current SSH context. If the command is interrupted, run it again.",
   examples: [
+    ["skein machine add --no-vote ops@m2", "Add a second server"],
     ["skein machine add --manager root@192.0.2.12 root@192.0.2.13", "Add two managers"],
     ["skein machine add --label disk=ssd ops@w1", "Add a worker with a node label"],
   ],
   next: "skein node ls",
-  flags: { manager: boolFlag("Join the hosts as managers"), ...joinFlags },
+  flags: {
+    manager: boolFlag("Join the hosts as managers"),
+    "no-vote": boolFlag("Join the host as a manager without a vote (recommended for the second server)"),
+    ...joinFlags,
+  },
   arguments: { min: 1 },
   run: (context, values, targets) => {
-    const managerCount = values.manager === true ? targets.length : 0;
-    const request = { managerCount, cluster: toNodeApi(context.api), problems: [] };
+    const noVote = values["no-vote"] === true;
+    if (noVote && targets.length > 1)
+      throw new CliError("--no-vote accepts only one host. To add two managers, use --manager", 125);
+    const managerCount = values.manager === true || noVote ? targets.length : 0;
+    const request = { managerCount, noVote, cluster: toNodeApi(context.api), problems: [] };
     return join(context, values, targets.map(parseSshAddress), request, context.api.ssh?.contextName);
   },
 });
@@ -90,7 +106,7 @@ async function join(
   context: Context,
   values: FlagValues<typeof joinFlags> & { readonly version?: string | undefined },
   addresses: readonly SshAddress[],
-  request: Pick<JoinRequest, "managerCount" | "cluster" | "problems">,
+  request: Pick<JoinRequest, "managerCount" | "noVote" | "cluster" | "problems">,
   contextName: string | undefined,
 ): Promise<number> {
   const session = createSession(context);

@@ -1,4 +1,6 @@
 import type { Node, Swarm } from "../../model/api/responses.ts";
+import { findNoVoteProblem } from "../../model/node/voter.ts";
+import { findNoVoteVersionProblem } from "../node/compat/no-vote.ts";
 import {
   chooseAddresses,
   controlPort,
@@ -14,13 +16,15 @@ import type { Host } from "./host.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
 import { describePackage, type PackageCatalog } from "./package.ts";
 import { type PackageSource, resolvePackages } from "./package-source.ts";
-import { describeEvenManagerCount } from "./quorum.ts";
+import { describeEvenManagerCount, hasNoVoteLabel } from "./quorum.ts";
 import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {
   readonly hosts: readonly Host[];
   /** The number of managers. The first hosts in the list become the managers. */
   readonly managerCount: number;
+  /** Whether the last of these managers has no vote. It must be the cluster's second manager. */
+  readonly noVote?: boolean;
   /**
    * The cluster to join. If undefined, a new cluster is created on the first host, unless an earlier run has already
    * created one there.
@@ -37,6 +41,7 @@ export interface JoinRequest {
 export interface JoinStep {
   readonly machine: Machine;
   readonly role: "manager" | "worker";
+  readonly noVote: boolean;
   readonly address: string;
   /** Set if the host has already joined. */
   readonly node: Node | undefined;
@@ -86,6 +91,19 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     }
   }
   problems.push(...checkHostnames(newMachines, nodes.map(getNodeName)));
+  const nonVoter =
+    request.noVote === true ? machines.find(({ host }) => host === hosts[request.managerCount - 1]) : undefined;
+  if (nonVoter !== undefined) {
+    const others = nodes.filter((node) => node.Spec.Role === "manager" && node !== findNode(nonVoter));
+    const newManagers = newMachines.filter((machine) => machine !== nonVoter && isNewManager(machine));
+    const problem =
+      findNoVoteProblem(Math.max(others.length + newManagers.length, request.managerCount - 1)) ??
+      findNoVoteVersionProblem(
+        others,
+        [...catalog.values()].map(({ version }) => version),
+      );
+    if (problem !== undefined) problems.push(problem);
+  }
 
   const canProbe = isClusterKnown && (cluster !== undefined || newMachines[0] === first);
   const { addresses, problems: addressProblems } = await chooseAddresses({
@@ -110,12 +128,23 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   const steps = machines.map((machine): JoinStep => {
     const node = findNode(machine);
     const role = isNewManager(machine) || node?.Spec.Role === "manager" ? "manager" : "worker";
-    return { machine, role, node, address: addresses.get(machine) ?? node?.Status.Addr ?? "" };
+    return {
+      machine,
+      role,
+      noVote: machine === nonVoter,
+      node,
+      address: addresses.get(machine) ?? node?.Status.Addr ?? "",
+    };
   });
   const addedManagers = steps.filter(
     ({ role, node }) => role === "manager" && (node === undefined || !isManager(node)),
   );
+  const managerCount = nodes.filter(isManager).length + addedManagers.length;
+  const isPairWithWorker = nodes.length + newMachines.length === 2 && managerCount === 1;
   const notes = [
+    isPairWithWorker
+      ? "With two servers, --no-vote is recommended. The second server then has a copy of the cluster state, so it can take over without a backup. You can also run this command again later with that flag."
+      : undefined,
     publicAddress === undefined
       ? undefined
       : isEncrypted
@@ -123,14 +152,14 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
         : `Warning: the nodes use public addresses without encryption. Allow ${dataPort}/udp only between the nodes.`,
     addedManagers.length === 0
       ? undefined
-      : describeEvenManagerCount(nodes.filter(isManager).length + addedManagers.length),
+      : describeEvenManagerCount(managerCount, nonVoter !== undefined || nodes.some(hasNoVoteLabel)),
   ];
   return { steps, cluster, catalog, isEncrypted, notes: notes.filter((note) => note !== undefined) };
 }
 
 /** Formats the plan as table rows with tab-separated columns. */
 export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly string[] {
-  const rows = steps.map(({ machine: { host, facts }, role, address, node }, index) => {
+  const rows = steps.map(({ machine: { host, facts }, role, noVote, address, node }, index) => {
     const found = catalog.get(facts.architecture);
     const actions =
       node === undefined
@@ -139,10 +168,20 @@ export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly 
             found !== undefined && found.build !== facts.build && `install ${describePackage(found)}`,
             cluster === undefined && index === 0 ? "create the cluster" : "join",
           ]
-        : [node.Spec.Role === role ? "none (already a node)" : "promote"];
-    return [host.name, facts.hostname, role, address, actions.filter((action) => action !== false).join(", ")].join(
-      "\t",
-    );
+        : [
+            node.Spec.Role !== role
+              ? "promote"
+              : noVote && !hasNoVoteLabel(node)
+                ? "remove the vote"
+                : "none (already a node)",
+          ];
+    return [
+      host.name,
+      facts.hostname,
+      noVote ? "manager (no vote)" : role,
+      address,
+      actions.filter((action) => action !== false).join(", "),
+    ].join("\t");
   });
   return ["HOST\tHOSTNAME\tROLE\tADDRESS\tACTIONS", ...rows];
 }

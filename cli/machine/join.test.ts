@@ -3,6 +3,7 @@ import { parseSubnet } from "./addresses.ts";
 import { areVersionsCompatible } from "./checks.ts";
 import { applyJoin } from "./join.ts";
 import { type JoinRequest, planJoin } from "./join-plan.ts";
+import { createNodeApi } from "./node-api.ts";
 import { FakeFleet, interruptAfter, sourceOf } from "./test/fake-fleet.ts";
 
 async function join(fleet: FakeFleet, names: string, options: Partial<JoinRequest> = {}): Promise<readonly string[]> {
@@ -128,4 +129,23 @@ test.each([
   ["0.9.0", "1.1.0", false],
 ])("checks whether versions %s and %s are compatible (expected: %s)", (left, right, expected) => {
   expect(areVersionsCompatible(left, right)).toBe(expected);
+});
+
+test("recommends --no-vote for two servers, and makes the second server a non-voter with that flag", async () => {
+  const fleet = new FakeFleet("a b c");
+  for (const server of fleet.servers) server.facts = { version: "0.4.0" };
+  const packages = sourceOf("new", "0.4.0");
+  expect(await join(fleet, "a b", { packages })).toEqual([expect.stringContaining("--no-vote is recommended")]);
+  expect(fleet.server("b").role).toBe("worker");
+  expect(await join(fleet, "a b", { packages, managerCount: 2, noVote: true })).toEqual([]);
+  expect(fleet.server("b")).toMatchObject({ role: "manager", labels: { "skein.voter": "false" } });
+  const cluster = createNodeApi(fleet.createHost({ host: "a" }));
+  await expect(join(fleet, "c", { packages, cluster, noVote: true })).rejects.toThrow("would have 3 managers");
+  expect(fleet.server("c").role).toBeUndefined();
+});
+
+test("rejects --no-vote with a version that would give the second manager a vote", async () => {
+  const fleet = new FakeFleet("a b");
+  await expect(join(fleet, "a b", { managerCount: 2, noVote: true })).rejects.toThrow("needs Skein 0.4");
+  expect(fleet.events).toEqual([]);
 });

@@ -1,13 +1,25 @@
 import { CliError } from "../../client/error.ts";
-import type { Swarm } from "../../model/api/responses.ts";
+import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { DoctorReport, Finding } from "../../model/network/doctor.ts";
+import { voterLabel } from "../../model/node/voter.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
-import { addLabels, describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
+import {
+  addLabels,
+  describeHealthProblem,
+  getNodeName,
+  isManager,
+  isReachable,
+  isVoter,
+  listNodes,
+  sshLabel,
+  updateNode,
+} from "./cluster.ts";
 import { readStatus } from "./facts.ts";
 import { installSkein } from "./install.ts";
 import { type JoinPlan, type JoinStep, listManagerAddresses } from "./join-plan.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
+import { hasNoVoteLabel } from "./quorum.ts";
 import { runForAllItems, type Session, waitUntil } from "./session.ts";
 
 const startTimeoutMs = 120_000;
@@ -34,7 +46,11 @@ export async function applyJoin(
   const join = async (step: JoinStep): Promise<void> => {
     const id = await joinHost(session, cluster, step);
     ids.add(id);
-    await addLabels(cluster, id, { ...labels, [sshLabel]: step.machine.host.name });
+    await addLabels(cluster, id, {
+      ...labels,
+      ...(step.noVote && { [voterLabel]: "false" }),
+      [sshLabel]: step.machine.host.name,
+    });
     if (step.role === "manager") await updateNode(cluster, id, (spec) => ({ ...spec, Role: "manager" }));
   };
   // Join the managers one at a time, because Raft adds only one member at a time.
@@ -44,12 +60,22 @@ export async function applyJoin(
     join,
   );
   await waitUntil(session, "the nodes to be ready", startTimeoutMs, async () => {
-    const unhealthyNode = (await listNodes(cluster)).find(
-      (node) => ids.has(node.ID) && describeHealthProblem(node) !== undefined,
-    );
-    return unhealthyNode && `${getNodeName(unhealthyNode)} is ${describeHealthProblem(unhealthyNode)}`;
+    const nodes = await listNodes(cluster);
+    const unhealthyNode = nodes.find((node) => ids.has(node.ID) && describeHealthProblem(node) !== undefined);
+    if (unhealthyNode !== undefined) return `${getNodeName(unhealthyNode)} is ${describeHealthProblem(unhealthyNode)}`;
+    return steps.some(({ role }) => role === "manager") ? describePendingVotes(nodes) : undefined;
   });
   return cluster;
+}
+
+/** The leader changes the votes after a manager has joined. It cannot do so while a manager is unreachable. */
+function describePendingVotes(nodes: readonly Node[]): string | undefined {
+  const managers = nodes.filter(isManager);
+  const expected = managers.length === 2 && managers.some(hasNoVoteLabel) ? 1 : managers.length;
+  const actual = managers.filter(isVoter).length;
+  return actual === expected || !managers.every(isReachable)
+    ? undefined
+    : `${actual} managers have a vote instead of ${expected}`;
 }
 
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
@@ -75,13 +101,18 @@ async function joinHost(session: Session, cluster: NodeApi, step: JoinStep): Pro
   const RemoteAddrs = listManagerAddresses(await listNodes(cluster)).map(formatDestination);
   const JoinToken = step.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
   try {
-    await createNodeApi(host).post("/swarm/join", { ...getAddressFields(step), RemoteAddrs, JoinToken });
+    await createNodeApi(host).post("/swarm/join", {
+      ...getAddressFields(step),
+      RemoteAddrs,
+      JoinToken,
+      ...(step.noVote && { NoVote: true }),
+    });
   } catch (error) {
     throw error instanceof CliError
       ? new CliError(`${host.name}: failed to join the cluster: ${error.message}`)
       : error;
   }
-  session.log(`${facts.hostname}: joined as a ${step.role}`);
+  session.log(`${facts.hostname}: joined as a ${step.role}${step.noVote ? " without a vote" : ""}`);
   return (await readStatus(host)).Node.NodeID;
 }
 

@@ -227,6 +227,14 @@ describe("reboot", () => {
     expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
   });
 
+  test("reboots a manager without a vote, but the only voter only with --allow-quorum-loss", async () => {
+    const fleet = new FakeFleet("m1 m2");
+    fleet.server("m2").labels["skein.voter"] = "false";
+    await expect(reboot(fleet, ["m1"])).rejects.toThrow("m1 is the only manager with a vote");
+    await reboot(fleet, ["m2"]);
+    expect([fleet.events.join(", "), fleet.hasLostQuorum]).toEqual(["drain m2, reboot m2, active m2", false]);
+  });
+
   test.each([1, 2])("does not reboot the host twice when rerun after being interrupted at step %i", async (count) => {
     const fleet = new FakeFleet("m1 m2 m3");
     expect(await interruptAfter(fleet, count, () => reboot(fleet, ["m2"]))).toBe(true);

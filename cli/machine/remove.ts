@@ -12,7 +12,7 @@ import { readStatus } from "./facts.ts";
 import { type Lock, withLock } from "./lock.ts";
 import { connectManagers, connectNode, type MaintenanceContext, type Member, resolveNodes } from "./members.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
-import { describeEvenManagerCount, findRemovalQuorumProblem } from "./quorum.ts";
+import { describeEvenManagerCount, findRemovalQuorumProblem, hasNoVoteLabel } from "./quorum.ts";
 import { getCliMessage, runWithErrorHint, waitUntil } from "./session.ts";
 import { waitUntilWithdrawn } from "./withdraw.ts";
 
@@ -50,7 +50,9 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const remainingNodes = excludeNodes(nodes, targets);
   session.log(`Removal order: ${targets.map(getNodeName).join(", ")}`);
   for (const risk of risks) session.log(`Warning: ${risk}`);
-  const note = targets.some(isManager) ? describeEvenManagerCount(remainingNodes.filter(isManager).length) : undefined;
+  const note = targets.some(isManager)
+    ? describeEvenManagerCount(remainingNodes.filter(isManager).length, remainingNodes.some(hasNoVoteLabel))
+    : undefined;
   if (note !== undefined) session.log(note);
   if (request.isDryRun) return;
   if (risks.length > 0) await request.confirmRisks();

@@ -149,8 +149,12 @@ export class FakeFleet {
     return !server.isOff && !server.isLocked && server.downUntil <= this.now;
   }
 
+  #isNonVoter({ labels }: FakeServer): boolean {
+    return labels["skein.voter"] === "false" && this.servers.filter(({ role }) => role === "manager").length === 2;
+  }
+
   #hasQuorum(): boolean {
-    const managers = this.servers.filter(({ role }) => role === "manager");
+    const managers = this.servers.filter((server) => server.role === "manager" && !this.#isNonVoter(server));
     return managers.filter((server) => this.#isUp(server)).length * 2 > managers.length;
   }
 
@@ -203,6 +207,7 @@ export class FakeFleet {
     else if (route === "POST /swarm/leave") this.#record(`leave ${name}`);
     else if (route === "POST /swarm/init" || route === "POST /swarm/join") {
       server.role = body.JoinToken === "SWMTKN-worker" ? "worker" : "manager";
+      if (body.NoVote === true) server.labels = { "skein.voter": "false" };
       this.swarmLabels = body.Spec?.Labels ?? this.swarmLabels;
       this.#record(`${route.slice(-4)} ${name} ${server.role} ${body.AdvertiseAddr}`);
     } else return undefined;
@@ -252,7 +257,12 @@ export class FakeFleet {
   #toNode(server: FakeServer): object {
     const { name, role, labels, availability, addresses, facts } = server;
     const Reachability = this.#isUp(server) ? "reachable" : "unreachable";
-    const ManagerStatus = { Reachability, Addr: `${addresses[0]}:2377`, ...(name === "m1" && { Leader: true }) };
+    const ManagerStatus = {
+      Reachability,
+      Addr: `${addresses[0]}:2377`,
+      ...(name === "m1" && { Leader: true }),
+      ...(this.#isNonVoter(server) && { NonVoter: true }),
+    };
     return {
       ID: name,
       Version: { Index: 1 },
@@ -268,6 +278,7 @@ export class FakeFleet {
 }
 
 interface RequestBody {
+  readonly NoVote?: boolean;
   readonly Labels?: Record<string, string>;
   readonly Spec?: { readonly Labels: Record<string, string> | null };
   readonly Availability?: string;

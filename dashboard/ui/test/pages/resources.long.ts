@@ -294,7 +294,7 @@ describe("nodes", () => {
       await button("Show token").click();
       return (
         (await dialog()
-          .getByText(/^skein swarm join --token SWMTKN/)
+          .getByText(/^skein swarm join (--no-vote )?--token SWMTKN/)
           .textContent()) ?? ""
       );
     };
@@ -309,8 +309,8 @@ describe("nodes", () => {
     expect(await page.evaluate("navigator.clipboard.readText()")).toBe(`skein swarm join --token ${before?.worker} m1`);
     expect(await page.content()).not.toContain("SWMTKN");
     await field("Manager").check();
-    await user.waitForText("The cluster will have 2 managers, with a quorum of 2.");
-    await user.waitForText("skein machine add --manager USER@HOST");
+    await user.waitForText("one of them will have no vote");
+    await user.waitForText("skein machine add --no-vote USER@HOST");
     expect(await reveal()).toContain(before?.manager);
     expect(await user.findAxeViolations()).toEqual([]);
 

@@ -13,7 +13,7 @@ import { HiddenText } from "../resource/hidden-text.tsx";
 import { formatLabelFlags, LabelFields, type LabelRow, toLabels } from "../resource/label-fields.tsx";
 import { Dialog } from "../ui/dialog.tsx";
 import { SelectField } from "../ui/form.tsx";
-import { describePromotion } from "./quorum.ts";
+import { describePromotion, isNextManagerNonVoter } from "./quorum.ts";
 import "./node.css";
 
 export function AddNodeDialog({ onClose }: { readonly onClose: () => void }): ReactNode {
@@ -22,6 +22,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }): Re
   const managers = nodes?.flatMap(({ ManagerStatus }) => ManagerStatus ?? []) ?? [];
   const address = (managers.find(({ Leader }) => Leader) ?? managers[0])?.Addr ?? "MANAGER:2377";
   const effect = nodes && role === "manager" ? describePromotion(nodes) : undefined;
+  const noVote = nodes !== undefined && role === "manager" && isNextManagerNonVoter(nodes);
   return (
     <Dialog
       title="Add node"
@@ -38,7 +39,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }): Re
           {nodes === undefined ? (
             <LoadingOrError error={error} />
           ) : (
-            <JoinCommand key={role} role={role} address={address} />
+            <JoinCommand key={role} role={role} address={address} noVote={noVote} />
           )}
         </section>
         <section aria-label="Install and join over SSH">
@@ -46,7 +47,9 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }): Re
           <p className="soft">
             Run this command on your own computer. It installs Skein on the host and needs no token.
           </p>
-          <CommandLine text={`skein machine add ${role === "manager" ? "--manager " : ""}USER@HOST`} />
+          <CommandLine
+            text={`skein machine add ${noVote ? "--no-vote " : role === "manager" ? "--manager " : ""}USER@HOST`}
+          />
         </section>
         <menu>
           <button type="button" onClick={onClose}>
@@ -62,7 +65,8 @@ interface AdditionalToken extends JoinTokenResponse {
   readonly labels: readonly string[];
 }
 
-function JoinCommand({ role, address }: { readonly role: Role; readonly address: string }): ReactNode {
+function JoinCommand(props: { readonly role: Role; readonly address: string; readonly noVote: boolean }): ReactNode {
+  const { role, address, noVote } = props;
   const { data: swarm, error } = useFetch<Swarm>("/swarm");
   const [rotatedToken, setRotatedToken] = useState<string>();
   const [additional, setAdditional] = useState<AdditionalToken>();
@@ -79,7 +83,7 @@ function JoinCommand({ role, address }: { readonly role: Role; readonly address:
     <>
       <HiddenText
         noun="token"
-        before="skein swarm join --token "
+        before={`skein swarm join ${noVote ? "--no-vote " : ""}--token `}
         secret={additional?.Token ?? rotatedToken ?? getToken(swarm)}
         after={` ${quoteShellArgument(address)}`}
       />

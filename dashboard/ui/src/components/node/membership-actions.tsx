@@ -4,6 +4,8 @@ import { useLocation } from "wouter";
 import { findVolumesWithData } from "../../../../../client/volume.ts";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { Node } from "../../../../../model/api/responses.ts";
+import type { NodeSpec } from "../../../../../model/node/node.ts";
+import { voterLabel } from "../../../../../model/node/voter.ts";
 import { callApi } from "../../data/api.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Action } from "../action.tsx";
@@ -12,12 +14,17 @@ import { Callout } from "../resource/callout.tsx";
 import { useCliQuery } from "../resource/use-cli-query.ts";
 import { CheckboxField } from "../ui/form.tsx";
 import { formatNodeArgument, updateNode } from "./node-update.ts";
-import { describeDemotion, describePromotion } from "./quorum.ts";
+import { describeDemotion, describePromotion, isNextManagerNonVoter } from "./quorum.ts";
 
 /** Promotes a worker or demotes a manager. */
 export function RoleAction({ node }: { readonly node: LiveNode }): ReactNode {
   const [isPossible, setPossible] = useState(false);
+  const [noVote, setNoVote] = useState(false);
   const isPromotion = node.role === "worker";
+  const change = ({ Labels }: NodeSpec): Partial<NodeSpec> => ({
+    Role: isPromotion ? "manager" : "worker",
+    ...(noVote && { Labels: { ...Labels, [voterLabel]: "false" } }),
+  });
   return (
     <Action
       requiresAdmin
@@ -28,26 +35,32 @@ export function RoleAction({ node }: { readonly node: LiveNode }): ReactNode {
           ? `Promotes ${node.name} to manager. A manager stores the cluster state, including all secrets.`
           : `Demotes ${node.name} to worker. Its tasks keep running unless they require a manager, but it stops serving the cluster's API and the dashboard.`
       }
-      command={`skein node ${isPromotion ? "promote" : "demote"} ${formatNodeArgument(node)}`}
+      command={`skein node ${isPromotion ? "promote" : "demote"} ${noVote ? "--no-vote " : ""}${formatNodeArgument(node)}`}
       isSubmitDisabled={!isPossible}
       onOpen={() => setPossible(false)}
-      run={(signal) => updateNode(node.id, () => ({ Role: isPromotion ? "manager" : "worker" }), signal)}
+      run={(signal) => updateNode(node.id, change, signal)}
     >
-      <QuorumPreview node={node} setPossible={setPossible} />
+      <QuorumPreview node={node} setPossible={setPossible} setNoVote={setNoVote} />
     </Action>
   );
 }
 
 const quorumPollIntervalMs = 3_000;
 
-function QuorumPreview(props: { readonly node: LiveNode; readonly setPossible: (value: boolean) => void }): ReactNode {
-  const { node, setPossible } = props;
+function QuorumPreview(props: {
+  readonly node: LiveNode;
+  readonly setPossible: (value: boolean) => void;
+  readonly setNoVote: (value: boolean) => void;
+}): ReactNode {
+  const { node, setPossible, setNoVote } = props;
   // The live stream reports reachability only every ten seconds, so request the current state.
   const { data, error } = usePolling<readonly Node[]>("/nodes", "", quorumPollIntervalMs);
   const isPromotion = node.role === "worker";
   const effect = data && (isPromotion ? describePromotion(data) : describeDemotion(data, node.id));
   const isPossible = effect !== undefined && effect.level !== "blocked";
   useEffect(() => setPossible(isPossible), [setPossible, isPossible]);
+  const noVote = isPromotion && data !== undefined && isNextManagerNonVoter(data);
+  useEffect(() => setNoVote(noVote), [setNoVote, noVote]);
   if (effect === undefined) return <LoadingOrError error={error} />;
   const isLeader = data?.find(({ ID }) => ID === node.id)?.ManagerStatus?.Leader === true;
   return (

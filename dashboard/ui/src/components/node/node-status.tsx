@@ -47,7 +47,7 @@ export function NodeRole({ node }: { readonly node: LiveNode }): ReactNode {
     );
   return (
     <span className="node-role">
-      {node.role}
+      {node.isNonVoter ? "manager (no vote)" : node.role}
       {status === "unreachable" && <span className="node-unreachable">unreachable</span>}
     </span>
   );

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import type { LiveNode } from "../../../../../model/api/live.ts";
 import { getSortedNodes, isRunning } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
 import { formatMemory, pluralize } from "../format.ts";
@@ -12,13 +13,18 @@ export function NodeSummary(): ReactNode {
   const readyNodes = nodes.filter(({ state }) => state === "ready");
   const activeNodes = readyNodes.filter(({ availability }) => availability === "active");
   const impairedCount = readyNodes.filter(({ conditions }) => conditions !== undefined).length;
-  const statuses = nodes.filter(({ isManager }) => isManager).map((node) => getManagerStatus(cluster, node));
-  const reachableCount = statuses.filter((status) => status === "leader" || status === "reachable").length;
+  const managers = nodes.filter(({ isManager }) => isManager);
+  const voters = managers.filter(({ isNonVoter }) => !isNonVoter);
+  const statuses = managers.map((node) => getManagerStatus(cluster, node));
+  const isReachable = (node: LiveNode): boolean =>
+    ["leader", "reachable"].includes(getManagerStatus(cluster, node) ?? "");
+  const reachableCount = managers.filter(isReachable).length;
   const areStatusesKnown = !statuses.includes(undefined);
-  const tolerableFailures = countTolerableFailures(statuses.length, reachableCount);
+  const tolerableFailures = countTolerableFailures(voters.length, voters.filter(isReachable).length);
   const describeQuorum = (): string => {
     if (cluster.leaderless !== undefined) return "No leader";
     if (!areStatusesKnown) return "Checking reachability…";
+    if (voters.length < managers.length) return `${managers.length - voters.length} without a vote`;
     return tolerableFailures > 0 ? `Tolerates ${pluralize(tolerableFailures, "failure")}` : "No fault tolerance";
   };
   const sum = (field: "cpus" | "memory"): number => activeNodes.reduce((total, node) => total + node[field], 0);

@@ -1,4 +1,5 @@
 import type { Node } from "../../../../../model/api/responses.ts";
+import { declinesVote } from "../../../../../model/node/voter.ts";
 import { pluralize } from "../format.ts";
 
 export interface QuorumEffect {
@@ -16,8 +17,20 @@ function getQuorum(managers: number): number {
   return Math.floor(managers / 2) + 1;
 }
 
+const pairEffect: QuorumEffect = {
+  level: "info",
+  text: "The cluster will have two managers, and one of them will have no vote. That manager has a copy of the cluster state, and can take over if the other manager is lost.",
+};
+
+/** Whether the next manager would be the second. The dashboard gives that manager no vote. */
+export function isNextManagerNonVoter(nodes: readonly Node[]): boolean {
+  const managers = nodes.filter(({ Spec }) => Spec.Role === "manager");
+  return managers.length === 1 && !managers.some(({ Spec }) => declinesVote({ Labels: Spec.Labels ?? {} }));
+}
+
 /** Describes the quorum after a node has been promoted, or has joined as a manager. */
 export function describePromotion(nodes: readonly Node[]): QuorumEffect {
+  if (nodes.filter(({ Spec }) => Spec.Role === "manager").length === 1) return pairEffect;
   const voters = listVoters(nodes);
   return describeQuorum(voters.length + 1, voters.filter(isReachable).length + 1);
 }
@@ -30,8 +43,10 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
     return { level: "info", text: "The node has not become an active manager yet, so the quorum does not change." };
   const remainingVoters = listVoters(nodes).filter(({ ID }) => ID !== id);
   const reachable = remainingVoters.filter(isReachable).length;
+  const hasNonVoter =
+    remainingVoters.length === 2 && remainingVoters.some(({ Spec }) => declinesVote({ Labels: Spec.Labels ?? {} }));
   if (countTolerableFailures(remainingVoters.length, reachable) >= 0)
-    return describeQuorum(remainingVoters.length, reachable);
+    return hasNonVoter ? pairEffect : describeQuorum(remainingVoters.length, reachable);
   const names = remainingVoters
     .filter((node) => !isReachable(node))
     .map(({ ID, Description }) => Description.Hostname ?? ID);
@@ -58,7 +73,7 @@ function describeQuorum(managers: number, reachable: number): QuorumEffect {
   };
 }
 
-/** Excludes recently demoted nodes, which are about to lose their vote. */
+/** Excludes recently demoted nodes, which are about to lose their vote. Includes a manager without a vote, because every change of a pair gives it one. */
 function listVoters(nodes: readonly Node[]): readonly Node[] {
   return nodes.filter(({ Spec, ManagerStatus }) => Spec.Role === "manager" && ManagerStatus !== undefined);
 }
