@@ -12,6 +12,7 @@ import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { claimsStorage } from "../../model/task/backends.ts";
+import { failsReadyCheck, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
@@ -234,6 +235,8 @@ function getServiceFingerprint(service: Service | undefined): string {
     getIngressPorts(service),
     getPublishOptions(service),
     getServiceSettings(spec).onLost.kind,
+    // The previous spec decides whether the old tasks of an update run the check.
+    getServiceSettings(spec).checks.primary && [service.specVersion, service.previousSpec?.Labels],
   ]);
 }
 
@@ -263,9 +266,18 @@ function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined) return "";
   const role = getTrafficRole(task);
-  if (role === "none" || role === "draining") return claimsStorage(task) ? "storage" : "";
+  const primarySince = passesPrimaryCheck(task) ? `${task.status.checks?.primary?.since} ${task.away}` : "";
+  if (role === "none" || role === "draining") return claimsStorage(task) ? `storage${primarySince}` : primarySince;
   const { ports, wasOpen } = task.status.closedPorts ?? {};
-  return JSON.stringify([role, task.canary, getContainerDnsNames(task), ports, wasOpen]);
+  return JSON.stringify([
+    role,
+    failsReadyCheck(task),
+    primarySince,
+    task.canary,
+    getContainerDnsNames(task),
+    ports,
+    wasOpen,
+  ]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -11,6 +11,7 @@ import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { listContainerAliases } from "../../model/service/container-name.ts";
+import { isMember } from "../../model/service/members.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type {
@@ -21,9 +22,11 @@ import type {
   PortItem,
   ServiceItem,
 } from "../../model/task/assignment.ts";
-import { listDnsOnlyTasks, selectBackends } from "../../model/task/backends.ts";
+import { isBackend, listDnsOnlyTasks, routesToPrimary, selectBackends } from "../../model/task/backends.ts";
+import { failsReadyCheck } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
+import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import { getNetworks, portKey } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { listFencedAddresses } from "./fenced-addresses.ts";
@@ -110,9 +113,20 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   const tasks = [...view.tasksOfService(service.id)];
   // As in Docker, a standalone container has no DNS records while it is stopped.
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
-  const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
-    selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress);
-  const starting = toNamedTasks(listDnsOnlyTasks(service, tasks));
+  const backends = selectBackends(service, tasks);
+  const hasPrimary = routesToPrimary(service, tasks);
+  // Members that are all still starting may look for each other under the name of the service.
+  const isWithheld = (task: Task): boolean =>
+    hasPrimary ||
+    failsReadyCheck(task) ||
+    isBackend(task) ||
+    (backends.length > 0 && isMember(task.spec) && getTrafficRole(task) === "starting");
+  const starting = listDnsOnlyTasks(service, tasks)
+    .flatMap((task): readonly NamedTask[] => {
+      const named = toNamedTask(task, networkId, names);
+      return named === undefined ? [] : [{ ...named, ...(isWithheld(task) && { isWithheld: true }) }];
+    })
+    .sort(compareByAddress);
   const restrictedNames = listRestrictedNames(service, networkId, tasks);
   return {
     kind: "service",
@@ -123,7 +137,8 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
     ...(restrictedNames.length > 0 && { restrictedNames }),
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
-    backends: toNamedTasks(selectBackends(tasks)),
+    backends: backends.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(compareByAddress),
+    ...(hasPrimary && { hasPrimary }),
     ...(starting.length > 0 && { starting }),
   };
 }
@@ -157,11 +172,21 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
 export function buildIngressItems(view: View, service: Service): readonly PortItem[] {
   const ports = getIngressPorts(service);
   if (ports.length === 0) return [];
-  const tasks = selectBackends([...view.tasksOfService(service.id)]);
+  const all = [...view.tasksOfService(service.id)];
+  const selected = selectBackends(service, all);
+  const others = routesToPrimary(service, all) ? listDnsOnlyTasks(service, all) : undefined;
+  const tasks = [...selected, ...(others ?? [])];
   // Computed once, because a service can have thousands of ports.
   const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
-  const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);
+  const listBackends = (group: readonly Task[]): PortItem["backends"] =>
+    group.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);
+  const [backends, secondaries] = [listBackends(selected), others && listBackends(others)];
   const canaries = new Map(tasks.flatMap((task) => (task.canary === undefined ? [] : [[task.id, task] as const])));
+  const withTargetPort = (port: PortConfig, group: PortItem["backends"]): PortItem["backends"] =>
+    group.flatMap((backend) => {
+      const target = getTargetPort(port, canaries.get(backend.taskId));
+      return target === undefined ? [] : { ...backend, port: target };
+    });
   return ports.map((port) => ({
     kind: "port",
     protocol: port.Protocol,
@@ -169,10 +194,8 @@ export function buildIngressItems(view: View, service: Service): readonly PortIt
     mode: "ingress",
     serviceId: service.id,
     ...options,
-    backends: backends.flatMap((backend) => {
-      const target = getTargetPort(port, canaries.get(backend.taskId));
-      return target === undefined ? [] : { ...backend, port: target };
-    }),
+    backends: withTargetPort(port, backends),
+    ...(secondaries && { secondaries: withTargetPort(port, secondaries) }),
   }));
 }
 

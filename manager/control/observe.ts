@@ -8,7 +8,7 @@ import { recordDown } from "../../model/node/flapping.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import type { CheckStatus } from "../../model/task/checks.ts";
+import { type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
@@ -63,11 +63,28 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
     else if (report.isInterrupted !== true) draft.put("task", { ...task, status });
     else draft.put("task", { ...task, away: away ?? now, status: { ...status, isInterrupted: true } });
   } else if (report.state === task.status.state) {
-    const statusWithNames = withReportedDetails(endInterruption(task.status, report, now), report, now);
+    const statusWithNames = withReportedDetails(endInterruption(getConfirmedStatus(task), report, now), report, now);
     const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
+  const wasPrimary = away === undefined && passesPrimaryCheck(task);
+  if (wasPrimary || report.checks?.primary?.isPassing === true) forgetLostPrimaries(draft, task);
   observeStandalone(draft, task, report);
+}
+
+/** A primary whose node was down has to pass again, so that it does not take precedence over its successor. */
+function getConfirmedStatus(task: Task): TaskStatus {
+  const { status, away } = task;
+  if (away === undefined || status.checks === undefined || !passesPrimaryCheck(task)) return status;
+  return { ...status, checks: omit(status.checks, ["primary"]) };
+}
+
+/** Once another task has been the primary, a former primary on a down node must not get the traffic back. */
+function forgetLostPrimaries(draft: Draft, { serviceId, id }: Task): void {
+  for (const other of [...draft.tasksOfService(serviceId)]) {
+    const status = getConfirmedStatus(other);
+    if (other.id !== id && status !== other.status) draft.put("task", { ...other, status });
+  }
 }
 
 /**

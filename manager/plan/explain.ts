@@ -3,14 +3,14 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { findSchemaViolation } from "../../model/compat/node-schema.ts";
 import { getQuarantineReason } from "../../model/compat/tasks.ts";
-import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isReplica } from "../../model/release/hold.ts";
+import { describeShortage } from "../../model/service/availability.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
-import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/task.ts";
+import { isAssigned, isLive, isRunning, type Task } from "../../model/task/task.ts";
 import { getRejectionReasons, type Requirements, type Tolerance } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { findTolerance } from "../../scheduler/last-resort.ts";
@@ -131,20 +131,20 @@ function createNodeEvaluator(
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";
     const globalTaskReasons = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
-    const availableTasks = [...view.tasksOfNode(node.id)].filter(
-      (task) => task.serviceId === service.id && isAvailable(task),
+    const runningTasks = [...view.tasksOfNode(node.id)].filter(
+      (task) => task.serviceId === service.id && isRunning(task) && task.away === undefined,
     );
     return {
       nodeId: node.id,
       hostname,
       tasks,
-      reasons: [...globalTaskReasons, ...reasons, ...explainPendingDrain(service, node, availableTasks)],
+      reasons: [...globalTaskReasons, ...reasons, ...explainPendingDrain(view, service, node, runningTasks)],
     };
   };
 }
 
 /** Explains why the service's tasks are still running on a drained node. */
-function explainPendingDrain(service: Service, node: Node, running: readonly Task[]): readonly string[] {
+function explainPendingDrain(view: View, service: Service, node: Node, running: readonly Task[]): readonly string[] {
   const { spec, move } = getServingService(service);
   const isGradualDrain = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!isGradualDrain || running.length === 0) return [];
@@ -155,7 +155,6 @@ function explainPendingDrain(service: Service, node: Node, running: readonly Tas
     return [`${subject} until the volumes have been moved${failure}`];
   }
   if (startsReplacementFirst(spec)) return [`${subject} until replacement tasks are running`];
-  return [
-    `${subject} until the number of running replicas exceeds ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`,
-  ];
+  const shortage = describeShortage(view, service, 1);
+  return shortage === undefined ? [] : [`${subject}, because ${shortage}`];
 }

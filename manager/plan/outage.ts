@@ -5,12 +5,13 @@ import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
+import { describeShortage } from "../../model/service/availability.ts";
 import { getMode, type Service, type SharedSpec } from "../../model/service/service.ts";
-import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/task.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -59,6 +60,11 @@ export function simulateOutage(
     if (getMode(spec.Mode).kind.startsWith("global"))
       return { ...outage, reasons: ["global tasks are not rescheduled"] };
     const reasons = new Set<string>();
+    // The simulated drain is immediate, but a real drain would leave a replica with data running.
+    const isGuarded = cause === "drain" && keepsVolumes(spec) && !movesVolumesOnDrain(spec);
+    const shortage = isGuarded ? describeShortage(view, service, tasks.filter(isAvailable).length) : undefined;
+    if (shortage !== undefined && tasks.some(isAvailable))
+      return { ...outage, reasons: [`the drain would wait, because ${shortage}`] };
     if (cause === "drain" && movesVolumesOnDrain(spec) && hasNodeVolumes(spec.TaskTemplate)) {
       for (const { slot } of tasks) {
         const target = chooseMoveTarget(view, service, { slot, from: nodeId });

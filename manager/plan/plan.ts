@@ -171,7 +171,11 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     const relocatedCount = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
     if (relocatedCount === undefined) return unfinishedResult;
     if (relocatedCount > 0) continue;
-    const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
+    const disruptionBudget = createDisruptionBudget(
+      draft,
+      service,
+      () => cycle.clusterIndex.serviceLoad(draft, id).available,
+    );
     const context = { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now, disruptionBudget };
     const update = reconcileHeldUpdate(dirty.tasks, { ...context, service });
     if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;

@@ -22,6 +22,8 @@ export interface RoutesItem {
   /** The desired number of tasks. */
   readonly replicas: number;
   readonly routes: readonly AssignedRoute[];
+  /** The mesh addresses of the tasks that are not the primary. The proxy aborts their open requests. */
+  readonly secondaries?: readonly string[];
   /** The certificates that are available for the routes' hosts. */
   readonly certificates: readonly { readonly host: string; readonly fileId: string }[];
 }

@@ -98,7 +98,7 @@ function isPreview(service: Service, { name }: HttpRoute): boolean {
 export function selectRouteTasks(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly Task[] {
   return isPreview(service, route)
     ? tasks.filter((task) => isReady(task) && task.canary !== undefined)
-    : selectBackends(tasks);
+    : selectBackends(service, tasks);
 }
 
 export function countReadyBackends(service: Service, route: HttpRoute, tasks: readonly Task[]): number {

@@ -1,14 +1,19 @@
-import { getMode } from "../service/service.ts";
+import { getMajority, keepsMajority } from "../service/members.ts";
+import { getMode, type SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
 /** Service label: the number of tasks that must keep running during planned disruptions, such as `2` or `50%`. */
 export const minAvailableLabel = "skein.min-available";
 
 /**
- * Returns the required number of running tasks, or 0 without the label. Percentages are rounded up, and the result is
- * capped at the replica count.
+ * Returns the required number of running tasks. Percentages are rounded up, and the result is capped at the replica
+ * count. Without the label, the result is 0, except for members with volumes, which keep a majority.
  */
-export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
+export function getMinAvailable(spec: SharedSpec): number {
+  const { Labels, Mode } = spec;
+  // During a held update, this is the requested task config, which the replicas are about to get.
+  const config = spec as ServiceSpec;
+  if (Labels[minAvailableLabel] === undefined) return keepsMajority(config) ? getMajority(config) : 0;
   const mode = getMode(Mode);
   const requested = parseCountOrPercentage(Labels[minAvailableLabel] ?? "0");
   if (mode.kind !== "replicated" || requested === undefined) return 0;
@@ -22,7 +27,7 @@ export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "
  * Returns whether all replicas must stay available, so that a task can be stopped only after its replacement is
  * running.
  */
-export function requiresAllReplicas(spec: Pick<ServiceSpec, "Labels" | "Mode">): boolean {
+export function requiresAllReplicas(spec: SharedSpec): boolean {
   const mode = getMode(spec.Mode);
   return mode.kind === "replicated" && mode.replicas > 0 && getMinAvailable(spec) === mode.replicas;
 }

@@ -1,4 +1,5 @@
 import type { ServiceOperation } from "../api/responses.ts";
+import { describeUpdateWait } from "../service/availability.ts";
 import type { Service } from "../service/service.ts";
 import { listOperations, type Operation, type OperationView } from "./operation.ts";
 import { findConflict, getBlocker } from "./overlap.ts";
@@ -16,12 +17,17 @@ export function describeOperations(view: OperationView, service: Service): reado
     const subject = slot === undefined ? name : `${name} (replica ${slot})`;
     const fix =
       blocker?.cancelCommand === undefined ? "" : `; to cancel ${blocker.name}, run "${blocker.cancelCommand}"`;
-    const status = blocker === undefined ? describeStatus(service, operation) : `is waiting for ${blocker.name}${fix}`;
+    const waitingFor = kind === "update" ? describeUpdateWait(view, service) : undefined;
+    const status =
+      blocker === undefined
+        ? describeStatus(service, { ...operation, ...(waitingFor && { waitingFor }) })
+        : `is waiting for ${blocker.name}${fix}`;
     return {
       Kind: kind,
       ...(id !== undefined && { ID: id }),
       ...(slot !== undefined && { Slot: slot }),
-      IsWaiting: blocker !== undefined || operation.isQueued === true || kind === "pausedUpdate",
+      IsWaiting:
+        blocker !== undefined || waitingFor !== undefined || operation.isQueued === true || kind === "pausedUpdate",
       Message: `${subject} ${status}`,
     };
   });

@@ -135,6 +135,10 @@ export interface TaskItem {
    * then balances traffic to the task, even if the assignments list it as a backend.
    */
   readonly isDown?: true;
+  /** Set only by the worker, for its data plane: the task fails its `ready` check. See `isDown`. */
+  readonly isUnready?: true;
+  /** Set only by the worker, for its data plane: the task is ready, and passes its `primary` check. */
+  readonly isPrimary?: true;
 }
 
 /**
@@ -218,10 +222,9 @@ export interface ServiceItem {
   readonly isSticky?: true;
   /** Ready tasks only, sorted by address. */
   readonly backends: readonly NamedTask[];
-  /**
-   * Tasks that have started but have not opened their ports yet, and unreplaced stateful replicas on down nodes. They get
-   * DNS records but no load-balanced traffic.
-   */
+  /** Set if `backends` has at most the primary. Any task in `starting` may become the primary. */
+  readonly hasPrimary?: true;
+  /** The tasks that get DNS records but no load-balanced traffic. See `listDnsOnlyTasks`. */
   readonly starting?: readonly NamedTask[];
 }
 
@@ -230,6 +233,8 @@ export interface NamedTask {
   readonly address: string;
   /** The task's DNS names. Reverse lookups return the first name. */
   readonly names: readonly string[];
+  /** Set if the service's name must not resolve to the task, even in dnsrr endpoint mode. */
+  readonly isWithheld?: true;
 }
 
 /**
@@ -257,6 +262,8 @@ export interface PortItem {
     readonly port: number;
     readonly hasIpv6?: true;
   }[];
+  /** Set if `backends` has at most the primary. Lists the other tasks, any of which may become the primary. */
+  readonly secondaries?: PortItem["backends"];
 }
 
 /** A secret or config used by a task on this node. Key "secret/<id>" or "config/<id>". */

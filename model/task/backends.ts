@@ -1,10 +1,12 @@
 import { getServiceSettings } from "../labels/settings.ts";
 import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
+import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
-import { isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
-import { getTrafficRole, wasLastRunning } from "./traffic-role.ts";
+import { failsReadyCheck, getTaskChecks, passesPrimaryCheck } from "./checks.ts";
+import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
+import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
 
 /** Whether the task is able to serve requests, even if only on a preview route. */
 export function isReady(task: Task): boolean {
@@ -19,29 +21,64 @@ export function isUnconfirmed(task: Task): boolean {
   return getTrafficRole(task) === "unconfirmed";
 }
 
+/** Selects the tasks that receive a service's load-balanced traffic. */
+export function selectBackends(service: Service, tasks: readonly Task[]): readonly Task[] {
+  if (getServiceSettings(service.spec).checks.primary === undefined) return selectReadyTasks(tasks);
+  const primary = findPrimary(tasks);
+  return primary === undefined ? selectReadyTasks(listUncheckedTasks(service, tasks)) : [primary];
+}
+
 /**
- * Selects the tasks that receive a service's load-balanced traffic. A node is also down if only its skeind or its
- * engine has failed, so unconfirmed tasks are better than no backend. They are left out next to a ready task, because a
- * frozen host accepts connections without serving them.
+ * A node is also down if only its skeind or its engine has failed, so unconfirmed tasks are better than no backend.
+ * They are left out next to a ready task, because a frozen host accepts connections without serving them.
  */
-export function selectBackends(tasks: readonly Task[]): readonly Task[] {
+function selectReadyTasks(tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
-  return ready.length > 0 ? ready : listUnreplacedTasks(tasks);
+  return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !failsReadyCheck(task));
+}
+
+/** Whether only the primary may receive the service's traffic, so that connections to the other tasks are reset. */
+export function routesToPrimary(service: Service, tasks: readonly Task[]): boolean {
+  if (getServiceSettings(service.spec).checks.primary === undefined) return false;
+  return selectBackends(service, tasks).every(passesPrimaryCheck);
+}
+
+/** The old tasks of the update that adds the `primary` check do not run it. They serve until a new task passes it. */
+function listUncheckedTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
+  return tasks.filter((task) => isLive(task) && getTaskChecks(service, task).primary === undefined);
+}
+
+/**
+ * Returns the task that receives the traffic of a service with a `primary` check.
+ *
+ * If several tasks pass, the task that has passed for the longest time keeps the traffic, because a former primary can
+ * pass for a moment when it restarts or reconnects. A primary on a down node keeps the traffic until another task
+ * passes, because an application does not fail over if only skeind has stopped.
+ */
+export function findPrimary(tasks: readonly Task[]): Task | undefined {
+  const getPassingSince = ({ status }: Task): number => status.checks?.primary?.since ?? 0;
+  const passing = tasks
+    .filter(passesPrimaryCheck)
+    .sort((left, right) => getPassingSince(left) - getPassingSince(right) || compareByAge(left, right));
+  if (passing.some((task) => task.away === undefined && !isExcludedFromTraffic(task))) return passing.find(isBackend);
+  const last = passing.sort((left, right) => (left.away ?? 0) - (right.away ?? 0)).at(-1);
+  return last !== undefined && !failsReadyCheck(last) && listUnreplacedTasks(tasks).includes(last) ? last : undefined;
 }
 
 /** Returns the tasks that have DNS records, but are not among the selected backends. */
 export function listDnsOnlyTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
-  return [...tasks.filter((task) => getTrafficRole(task) === "starting"), ...listUnconfirmedMembers(service, tasks)];
+  const backends = new Set(selectBackends(service, tasks));
+  const { onLost, checks } = getServiceSettings(service.spec);
+  // Clients address some replicas individually, such as the members of a database cluster.
+  const keepsName = ({ spec }: Task): boolean =>
+    onLost.kind !== "replace" || checks.primary !== undefined || hasNodeVolumes(spec) || isMember(spec);
+  return [
+    ...tasks.filter((task) => namedRoles.includes(getTrafficRole(task))),
+    ...listUnreplacedTasks(tasks).filter(keepsName),
+  ].filter((task) => !backends.has(task));
 }
 
-/** Clients address some replicas individually, such as the members of a database cluster. */
-function listUnconfirmedMembers(service: Service, tasks: readonly Task[]): readonly Task[] {
-  if (!tasks.some(isBackend)) return [];
-  const waitsForNode = getServiceSettings(service.spec).onLost.kind !== "replace";
-  return listUnreplacedTasks(tasks).filter(
-    ({ spec }) => waitsForNode || hasNodeVolumes(spec) || spec.ContainerSpec.Hostname?.includes(".Task.Slot") === true,
-  );
-}
+const namedRoles: readonly TrafficRole[] = ["serving", "starting", "unready"];
 
 function listUnreplacedTasks(tasks: readonly Task[]): readonly Task[] {
   const unconfirmed = tasks.filter(isUnconfirmed);

@@ -282,9 +282,19 @@ export function isRunning({ desiredState, status }: Task): boolean {
   return desiredState === "running" && status.state === "running" && status.isInterrupted !== true;
 }
 
-/** Returns whether the task is running on a reachable node. */
+/** Returns whether the task was last reported as running, and did not fail its `ready` check. */
+export function isUp({ status }: Task): boolean {
+  return status.state === "running" && status.checks?.ready?.isPassing !== false;
+}
+
+/** Returns the time at which the task started running, or last started to pass its `ready` check. */
+export function getUpSince({ status }: Task): Instant {
+  return Math.max(status.runningAt ?? status.timestamp, status.checks?.ready?.since ?? 0);
+}
+
+/** Returns whether the task is running on a reachable node, and does not fail its `ready` check. */
 export function isAvailable(task: Task): boolean {
-  return isRunning(task) && task.away === undefined;
+  return isRunning(task) && task.away === undefined && isUp(task);
 }
 
 /** Returns whether the task is neither shutting down nor terminal. */

@@ -1,4 +1,5 @@
 import { isExcludedFromTraffic } from "../release/hold.ts";
+import { failsReadyCheck } from "./checks.ts";
 import { isDesiredAlive, type Task } from "./task.ts";
 
 /**
@@ -6,21 +7,24 @@ import { isDesiredAlive, type Task } from "./task.ts";
  *
  * - `serving`: the task is ready, and may receive load-balanced traffic. Job tasks can serve too.
  * - `preview`: the task is ready, but is a canary that only the preview route uses.
- * - `unconfirmed`: the task was serving when its node went down.
+ * - `unconfirmed`: the task was running when its node went down.
  * - `starting`: the container runs and has DNS records, but is not ready yet.
+ * - `unready`: the task fails its `ready` check, and keeps only its DNS records.
  * - `draining`: the task must stop, and keeps only its open connections.
  */
-export type TrafficRole = "serving" | "preview" | "unconfirmed" | "starting" | "draining" | "none";
+export type TrafficRole = "serving" | "preview" | "unconfirmed" | "starting" | "unready" | "draining" | "none";
 
 export function getTrafficRole(task: Task): TrafficRole {
   const { state, isStarted, isInterrupted } = task.status;
   const isReachable = task.away === undefined;
   if (isExcludedFromTraffic(task))
-    return task.canary !== undefined && isReachable && wasLastRunning(task) ? "preview" : "none";
+    return task.canary !== undefined && isReachable && wasLastRunning(task) && !failsReadyCheck(task)
+      ? "preview"
+      : "none";
   if (!isDesiredAlive(task)) return state === "running" ? "draining" : "none";
   if (!wasLastRunning(task))
     return isReachable && isStarted === true && (state === "starting" || isInterrupted === true) ? "starting" : "none";
-  if (isReachable) return "serving";
+  if (isReachable) return failsReadyCheck(task) ? "unready" : "serving";
   // The replacement of a standalone container is a separate service that has the same DNS names.
   return task.spec.Runtime === "attachment" ? "none" : "unconfirmed";
 }

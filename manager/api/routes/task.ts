@@ -2,6 +2,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
 import { isBackend, isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
+import { passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { type Task, taskStates } from "../../../model/task/task.ts";
 import { getAnonymousVolumeWarning } from "../../volume/anonymous-volumes.ts";
 import type { ReadBackend } from "../backend.ts";
@@ -69,9 +70,11 @@ async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiRespo
 
 function keepsTraffic(view: View, task: Task): boolean {
   if (!isUnconfirmed(task)) return false;
+  const service = view.service(task.serviceId);
   const tasks = [...view.tasksOfService(task.serviceId)];
-  // The first check usually ends early, which keeps the list of a large service fast.
-  return !tasks.some(isBackend) && selectBackends(tasks).some(({ id }) => id === task.id);
+  // The search for a backend usually ends early, which keeps the list of a large service fast.
+  if (service === undefined || (!passesPrimaryCheck(task) && tasks.some(isBackend))) return false;
+  return selectBackends(service, tasks).some(({ id }) => id === task.id);
 }
 
 function getVolumeWarning(view: View, { serviceId, spec, status }: Task): string | undefined {

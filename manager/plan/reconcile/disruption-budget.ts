@@ -1,5 +1,7 @@
+import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import type { Service } from "../../../model/service/service.ts";
+import { isMember } from "../../../model/service/members.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
 import { getSlot, type SlotKey } from "../index/slot-index.ts";
 
@@ -18,7 +20,7 @@ export class DisruptionBudget {
   }
 
   /**
-   * Returns whether all of these tasks may stop now, and deducts them from the budget if so. Tasks that are not running
+   * Returns whether all of these tasks may stop now, and deducts them from the budget if so. Tasks that are not available
    * do not count against the budget.
    */
   take(tasks: readonly Task[]): boolean {
@@ -30,6 +32,16 @@ export class DisruptionBudget {
     }
     this.#remaining -= count;
     return true;
+  }
+
+  /**
+   * Like `take`, for tasks that leave their node. Unlike an update, this repairs nothing, so an unready member stays
+   * while its set is short of members.
+   */
+  takeForMove(tasks: readonly Task[]): boolean {
+    const members = this.#remaining < 0 ? tasks.filter(({ spec, away }) => isMember(spec) && away === undefined) : [];
+    for (const task of members) this.#blockedSlots.add(getSlot(task));
+    return members.length === 0 && this.take(tasks);
   }
 
   /** Deducts tasks that stop regardless of the budget. */
@@ -47,7 +59,16 @@ export class DisruptionBudget {
  * Creates a disruption budget equal to the number of available tasks minus `skein.min-available`. `count` returns the
  * number of available tasks.
  */
-export function createDisruptionBudget({ spec }: Service, count: () => number): DisruptionBudget {
+export function createDisruptionBudget(
+  view: View,
+  { id, spec }: ConfiguredService,
+  count: () => number,
+): DisruptionBudget {
   const { minAvailable } = getServiceSettings(spec);
-  return minAvailable === 0 ? new DisruptionBudget() : new DisruptionBudget(count() - minAvailable);
+  if (minAvailable === 0) return new DisruptionBudget();
+  // A new leader has no session with some nodes yet, and the previous leader's node has often failed.
+  const isInDoubt = (task: Task): boolean =>
+    isAvailable(task) && task.nodeId !== undefined && view.node(task.nodeId)?.status.state === "unknown";
+  const doubtful = isMember(spec.TaskTemplate) ? [...view.tasksOfService(id)].filter(isInDoubt).length : 0;
+  return new DisruptionBudget(count() - doubtful - minAvailable);
 }

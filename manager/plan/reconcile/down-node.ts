@@ -6,6 +6,7 @@ import {
   isDesiredAlive,
   isTerminal,
   isUnplacedReplacement,
+  isUp,
   mayBeRunning,
   type Task,
 } from "../../../model/task/task.ts";
@@ -42,16 +43,17 @@ export function markUnreachableTasks(
 /**
  * Returns the surplus tasks in a slot whose original task was marked `away` and replaced while its node was down. All
  * live tasks are surplus except the following:
- * - The oldest running task on a reachable node.
+ * - The oldest running task on a reachable node. A ready task takes precedence.
  * - Any task that was created to replace that task.
  * - Older tasks that are still `away`, because they take precedence if their node returns.
  * - Tasks whose spec differs from the spec of the oldest running task. Two spec versions can both be up to date.
  */
 export function findSurplusTasks(tasks: readonly Task[], isUpToDate: (task: Task) => boolean): readonly Task[] {
   const liveTasks = tasks.filter((task) => !isTerminal(task));
-  const survivor = liveTasks.find(
+  const running = liveTasks.filter(
     (task) => task.status.state === "running" && task.status.isInterrupted !== true && task.away === undefined,
   );
+  const survivor = running.find(isUp) ?? running[0];
   if (survivor === undefined) return [];
   const candidates = [
     ...liveTasks.filter((task) => task !== survivor && task.away === undefined),

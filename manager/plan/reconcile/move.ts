@@ -35,7 +35,7 @@ export function move(
   const impaired = evaluations.find(({ task, loss }) => task === departingTask && loss === "impaired");
   const isStartFirst =
     impaired !== undefined || (startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot));
-  if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
+  if (!isStartFirst && context.disruptionBudget.takeForMove(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
     if (

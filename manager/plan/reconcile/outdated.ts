@@ -4,6 +4,7 @@ import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
@@ -74,6 +75,11 @@ export function isUpToDate(view: View, task: Task): boolean {
   if (service === undefined) return false;
   // The docker CLI stops waiting once enough up-to-date tasks are running, even if the update is still in progress.
   const isUpdating = service.updateStatus?.state === "updating";
-  if (isUpdating && task.status.state === "running" && getClosedPorts(service, task) !== undefined) return false;
+  if (
+    isUpdating &&
+    task.status.state === "running" &&
+    (failsReadyCheck(task) || getClosedPorts(service, task) !== undefined)
+  )
+    return false;
   return isReplica(task) && !isOutdated(task, getRequestedService(service), view);
 }

@@ -14,7 +14,8 @@ import {
   type RebalanceStatus,
 } from "../../../model/service/rebalance.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
+import { exitedOnItsOwn, getUpSince, isAssigned, isLive, isUp, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
 import { buildRequirements, type Group, getActiveFilters } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
@@ -57,7 +58,7 @@ export function reconcileRebalance(
   const cooldownUntil = (status?.endedAt ?? 0) + cooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
   const tasks = [...context.view.tasksOfService(service.id)].filter((task) => isLive(task) && isReplica(task));
-  const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
+  const isStable = tasks.every((task) => isUp(task) || task.away !== undefined);
   if (!isStable) return noActions;
   const moves = computeMoves(service, tasks, context);
   // The service is unbalanced, but tasks of other services prevent any move. Check again later, because the removal of
@@ -168,8 +169,9 @@ function isUnplaced(task: Task): boolean {
 function getBusyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
-  if (task.status.runningAt === undefined) return old !== undefined && isLive(old) ? [never] : [];
-  return [task.status.runningAt + delayMs];
+  if (task.status.runningAt === undefined || failsReadyCheck(task))
+    return old !== undefined && isLive(old) ? [never] : [];
+  return [getUpSince(task) + delayMs];
 }
 
 function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {

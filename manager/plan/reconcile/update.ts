@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { getMaximum, omit } from "../../../base/collections.ts";
+import { getMaximum, getMinimum, omit } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
@@ -10,14 +10,17 @@ import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareStates,
   exitedOnItsOwn,
+  getUpSince,
   isAssigned,
   isAvailable,
   isLive,
   isSuccessor,
+  isUp,
   type Task,
   type TaskRestart,
 } from "../../../model/task/task.ts";
@@ -39,6 +42,7 @@ import { findLateCrash } from "./late-crash.ts";
 import { isCompletedOneShot } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
+import { createRepairClock, findPrimarySlot, hasOtherOldTasks, isReachable, sortForUpdate } from "./update-order.ts";
 import { isUpdateTask } from "./update-tasks.ts";
 
 export interface UpdateInput {
@@ -65,7 +69,13 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving: movingSlots = [] } = input;
   // Only slots with several tasks can have both an old task to stop and a new task to take over.
   const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
-  const handovers = new Map(slotsWithMultipleTasks.map((slot) => [slot, stopReplacedTasks(slot, input)]));
+  const primary = findPrimarySlot(input.slots);
+  const handovers = new Map(
+    slotsWithMultipleTasks.map((slot) => [
+      slot,
+      (slot === primary ? postponePrimary(slot, input) : undefined) ?? stopReplacedTasks(slot, input),
+    ]),
+  );
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
@@ -74,7 +84,11 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
     const status = omit(service.updateStatus, ["completedAt"]);
     return { actions: [handleFailure(service, status, getUpdateConfig(service, status), crashed)], wakeAt: never };
   }
-  const dirty = steady.filter((slot) => needsUpdate(slot, input));
+  const dirty = sortForUpdate(
+    steady.filter((slot) => needsUpdate(slot, input)),
+    primary,
+    input,
+  );
   const unreachable = listUnreachableTasks(input.slots, service, input.view);
   const running =
     state === "updating" ||
@@ -85,7 +99,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const mustWait = ({ number: slot }: Slot): boolean =>
     getBlocker(findConflict(input.view, operations, { kind: "update", slot })) !== undefined;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0 && !mustWait(slot));
-  return mergeResults([stopped, advanceUpdate(input, { dirty, free }, unreachable)]);
+  return mergeResults([stopped, advanceUpdate(input, { dirty, free, primary }, unreachable)]);
 }
 
 /**
@@ -94,7 +108,11 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
  */
 function advanceUpdate(
   input: UpdateInput,
-  { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
+  {
+    dirty,
+    free,
+    primary,
+  }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[]; readonly primary: Slot | undefined },
   unreachable: readonly UnreachableTask[],
 ): ReconcileResult {
   const { service, slots, now } = input;
@@ -115,22 +133,27 @@ function advanceUpdate(
   }
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
-  const busyCount = busyTasks.length + countRestartingSlots(input);
-  const remainingParallelism =
-    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyCount);
+  const limit = (config.Parallelism ?? 1) === 0 ? never : (config.Parallelism ?? 1) - countRestartingSlots(input);
   // Replace replicas that are already down first. Otherwise the update could stop the last replica that still serves.
   const { down = [], up = [] } = Object.groupBy(free, (slot) => (isDown(slot) ? "down" : "up"));
-  // The slots after the kept replica have pending tasks, which must not overtake it and use up the parallelism.
-  const keptIndex = kept === undefined ? -1 : up.indexOf(kept.slot);
-  const candidateSteps = [...down, ...up.slice(0, keptIndex < 0 ? undefined : keptIndex)].map((slot) =>
-    buildUpdateStep(slot, config, input),
-  );
-  const startedSteps = selectSteps(candidateSteps, remainingParallelism, input.disruptionBudget);
+  // The slots after the kept replica have pending tasks, which must not overtake it and use up the parallelism. The same
+  // goes for the slots after the primary, which waits for all other steps, whatever the parallelism.
+  const mustPrimaryWait = primary !== undefined && (busyTasks.some(isReachable) || hasOtherOldTasks(primary, input));
+  const end = up.findIndex((slot) => slot === kept?.slot || (slot === primary && mustPrimaryWait));
+  const repairs = down.map((slot) => buildUpdateStep(slot, config, input));
+  const replacements = up.slice(0, end < 0 ? undefined : end).map((slot) => buildUpdateStep(slot, config, input));
+  const repairTimes = busyTasks.map(createRepairClock(input, getMonitorMs(config))).filter((at) => at > now);
+  const startedRepairs = selectSteps(repairs, limit - repairTimes.length, input.disruptionBudget);
+  const startedSteps = [
+    ...startedRepairs,
+    ...selectSteps(replacements, limit - busyTasks.length - startedRepairs.length, input.disruptionBudget),
+  ];
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
     { actions: statusActions, wakeAt: kept?.until ?? never },
     ...startedSteps,
-    ...candidateSteps.filter((step) => step.actions.length === 0),
+    ...[...repairs, ...replacements].filter((step) => step.actions.length === 0),
+    { actions: [], wakeAt: repairs.length === 0 ? never : getMinimum(repairTimes) },
     ...busyTasks.map((task) => ({ actions: [], wakeAt: getBusyUntil(task, config) })),
   ];
   return mergeResults(
@@ -150,9 +173,9 @@ function countRestartingSlots(input: UpdateInput): number {
   return exited.filter((slot) => !notRestarting.has(slot) && needsUpdate(slot, input)).length;
 }
 
-/** Whether the slot has no running task. A pending task is excluded, because its slot could block the update forever. */
+/** Whether the slot has no ready task. A pending task is excluded, because its slot could block the update forever. */
 function isDown(slot: Slot): boolean {
-  return getActiveTasks(slot).every((task) => isAssigned(task) && task.status.state !== "running");
+  return getActiveTasks(slot).every((task) => isAssigned(task) && !isUp(task));
 }
 
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
@@ -170,16 +193,22 @@ function selectSteps(
   return candidateSteps;
 }
 
+/** Withdraws the prepared successor of a task that has become the primary since the update selected its slot. */
+function postponePrimary(slot: Slot, input: UpdateInput): readonly Action[] | undefined {
+  const successors = slot.wanted.filter((task) => isSuccessor(task) && task.byUpdate === true);
+  return successors.length > 0 && hasOtherOldTasks(slot, input) ? setDesiredStates(successors, "remove") : undefined;
+}
+
 /**
  * Stops the old tasks of a slot once the new task is prepared. With start-first, the old tasks are stopped only once
- * the new task is running. Rolling back a forced restart or a placement change can leave several tasks that match the
+ * the new task is ready. Rolling back a forced restart or a placement change can leave several tasks that match the
  * current spec. In that case the oldest running task is kept.
  */
 function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const upToDateTasks = live.filter((task) => !old.includes(task));
-  const survivor = upToDateTasks.find((task) => task.status.state === "running") ?? upToDateTasks[0];
+  const survivor = upToDateTasks.find(isUp) ?? upToDateTasks.find(hasRunningState) ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
   const obstacle = getServiceSettings(service.spec).requiresAllReplicas
     ? undefined
@@ -195,7 +224,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const surplusTasks = findSurplusTasks(upToDateTasks, survivor);
   const config = getUpdateConfig(service, service.updateStatus);
   const mayStop = (task: Task): boolean => {
-    if (survivor.status.state === "running") return true;
+    if (canTakeOver(survivor, task)) return true;
     // Check the successor's desired state rather than the update order, because the order may have changed since the
     // successor was created. Otherwise a successor that waits for the old task to stop would wait forever.
     if (survivor.desiredState === "ready") return canStopPredecessor(survivor, task, view);
@@ -206,6 +235,15 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
     done.filter((task) => disruptionBudget.take([task])),
     "shutdown",
   );
+}
+
+/** A new task that fails its `ready` check replaces only a task that is no better. */
+function canTakeOver(next: Task, old: Task): boolean {
+  return isUp(next) || (hasRunningState(next) && !isUp(old));
+}
+
+function hasRunningState({ status }: Task): boolean {
+  return status.state === "running";
 }
 
 /** Returns the waiting successors whose spec is already outdated and whose predecessor is still live. */
@@ -222,10 +260,10 @@ function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): reado
   const reachableTasks = upToDateTasks.filter((task) => task.away === undefined);
   const successor = reachableTasks.find(({ replaces }) => reachableTasks.some(({ id }) => id === replaces));
   if (reachableTasks.length < upToDateTasks.length) {
-    return successor?.status.state === "running" ? reachableTasks.filter(({ id }) => id === successor.replaces) : [];
+    return reachableTasks.filter((task) => task.id === successor?.replaces && canTakeOver(successor, task));
   }
   if (successor === undefined) return upToDateTasks.filter((task) => task !== survivor);
-  return successor.status.state === "running" ? upToDateTasks.filter((task) => task !== successor) : [];
+  return upToDateTasks.filter((task) => task !== successor && canTakeOver(successor, task));
 }
 
 function needsUpdate(slot: Slot, { service, view }: UpdateInput): boolean {
@@ -238,7 +276,7 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   const successor = buildSuccessor(slot);
   const live = slot.wanted.filter(isLive);
   const activeTasks = getActiveTasks(slot);
-  const keep = activeTasks.findLast((task) => task.status.state === "running") ?? activeTasks.at(-1);
+  const keep = activeTasks.findLast(isUp) ?? activeTasks.findLast(hasRunningState) ?? activeTasks.at(-1);
   if (keep === undefined) return { actions: [{ ...successor, desired: "running" }], wakeAt: never };
   const isStartFirst = config.Order === "start-first";
   if (!isStartFirst && keep.status.state !== "running") {
@@ -308,15 +346,15 @@ function getActiveTasks(slot: Slot): readonly Task[] {
 
 /**
  * Returns the time until which an updated slot counts toward `Parallelism`. This time is `Delay` after the slot's task
- * has started running or has terminated.
+ * has become ready or has terminated.
  */
 function getBusyUntil(task: Task, config: UpdateConfig): Instant {
-  if (compareStates(task.status.state, "running") < 0) return isLive(task) ? never : 0;
-  return getSettledTime(task) + (config.Delay ?? 0) / nanosPerMs;
+  if (isStarting(task)) return isLive(task) ? never : 0;
+  return getUpSince(task) + (config.Delay ?? 0) / nanosPerMs;
 }
 
-function getSettledTime({ status }: Task): Instant {
-  return status.runningAt ?? status.timestamp;
+function isStarting(task: Task): boolean {
+  return compareStates(task.status.state, "running") < 0 || (failsReadyCheck(task) && task.away === undefined);
 }
 
 /**
@@ -400,14 +438,12 @@ function completeUpdate(
   const live = slots.flatMap(getActiveTasks);
   const hasOutdatedTasks = live.some((task) => isOutdated(task, service, view));
   const hasStartingTasks = live.some(
-    (task) =>
-      (task.meta.createdAt >= status.startedAt || isUpdateTask(task, service, status)) &&
-      compareStates(task.status.state, "running") < 0,
+    (task) => (task.meta.createdAt >= status.startedAt || isUpdateTask(task, service, status)) && isStarting(task),
   );
   if (hasOutdatedTasks || hasStartingTasks) return noActions;
   const dueAt = getMaximum([
     0,
-    ...created.map((task) => getSettledTime(task) + getMonitorMs(config)),
+    ...created.map((task) => getUpSince(task) + getMonitorMs(config)),
     // A resumed update must not complete between two crashes of the crash loop that paused it.
     ...slots.flatMap(({ wanted, tasks }) =>
       wanted

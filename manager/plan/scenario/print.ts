@@ -6,6 +6,8 @@ import type { Move } from "../../../model/service/rebalance.ts";
 import { getCurrentRevision, listRevisions } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
+import { listDnsOnlyTasks, selectBackends } from "../../../model/task/backends.ts";
+import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -107,6 +109,19 @@ export class Printer {
     }
   }
 
+  backends(service: Service): readonly string[] {
+    const tasks = this.#state().tasksOfService(service.id);
+    const format = (group: readonly Task[]): string =>
+      group
+        .map((task) => this.#getAlias(task))
+        .sort()
+        .join(" ") || "none";
+    return [
+      `traffic: ${format(selectBackends(service, tasks))}`,
+      `DNS only: ${format(listDnsOnlyTasks(service, tasks))}`,
+    ];
+  }
+
   #formatTask(task: Task): string {
     const { desiredState, status, nodeId, startAfter, startAfterTask } = task;
     const after = startAfterTask === undefined ? undefined : (this.#aliases.get(startAfterTask) ?? "?");
@@ -119,6 +134,8 @@ export class Printer {
         ? [`in=${startAfter - status.timestamp}`]
         : []),
       ...(task.away === undefined ? [] : ["away"]),
+      ...(failsReadyCheck(task) ? ["unready"] : []),
+      ...(passesPrimaryCheck(task) ? ["primary"] : []),
       ...(task.crowded === true ? ["crowded"] : []),
       ...(desiredState === "ready" && after !== undefined ? [`after=${after}`] : []),
       ...(task.replaces !== undefined && compareStates(status.state, "running") < 0

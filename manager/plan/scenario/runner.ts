@@ -3,8 +3,11 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
+import type { OutageCause } from "../../../model/node/outage.ts";
+import { describeOperations } from "../../../model/operation/describe.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { TaskReport } from "../../../model/task/assignment.ts";
 import {
   compareStates,
   isAssigned,
@@ -105,6 +108,9 @@ export class ScenarioRunner {
     history: (limit = "5") => this.#history(Number(limit)),
     work: (...nodes) => this.#work(nodes),
     report: (...pairs) => this.#report(pairs),
+    check: (...pairs) => this.#check(pairs),
+    backends: (name = "") => this.print.backends(this.#service(name)),
+    operations: (name = "") => describeOperations(this.world.state, this.#service(name)).map(({ Message }) => Message),
     unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
     nospace: (alias = "") => this.#report([`${alias}=rejected`], "mkdir /var/lib/docker/x: no space left on device"),
     leader: () => this.#show(this.world.changeLeader()),
@@ -115,7 +121,7 @@ export class ScenarioRunner {
     services: () => this.print.services(),
     networks: () => this.print.networks(),
     explain: (name = "") => this.#explain(name),
-    outage: (node = "") => this.#outage(asId(node)),
+    outage: (node = "", cause = "") => this.#outage(asId(node), cause === "drain" ? cause : "failure"),
     assigned: (node = "") => this.print.assigned(asId(node)),
   };
 
@@ -201,9 +207,9 @@ export class ScenarioRunner {
     );
   }
 
-  #outage(nodeId: NodeId): readonly string[] {
+  #outage(nodeId: NodeId, cause: OutageCause): readonly string[] {
     const context = { now: this.world.now, features: managerFeatures };
-    return simulateOutage(this.world.state, nodeId, context).map(({ serviceId, tasks, moves, reasons }) => {
+    return simulateOutage(this.world.state, nodeId, context, cause).map(({ serviceId, tasks, moves, reasons }) => {
       const name = this.world.state.service(serviceId)?.spec.Name;
       const destinations = [...moves].map(([id, moved]) => `${moved} to ${id}`);
       return `${name} loses ${tasks}: ${[...destinations, ...reasons].join("; ")}`;
@@ -265,6 +271,20 @@ export class ScenarioRunner {
     return this.#show(this.world.observe(...observations));
   }
 
+  /** Reports tasks as running, with the results of their checks. */
+  #check(pairs: readonly string[]): readonly string[] {
+    const observations = pairs.map((pair) => {
+      const [alias = "", result = ""] = pair.split("=");
+      const task = assertPresent(this.print.task(alias), `task ${alias}`);
+      const checks = {
+        ready: result === "unready" ? { isPassing: false, output: "HTTP 503" } : { isPassing: true, output: "" },
+        primary: { isPassing: result === "primary", output: "" },
+      };
+      return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, "running", { checks });
+    });
+    return this.#show(this.world.observe(...observations));
+  }
+
   /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
   #reconnectNode(nodeId: NodeId): readonly string[] {
     const reconnectOutput = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
@@ -279,9 +299,17 @@ export class ScenarioRunner {
     nodeId: NodeId,
     task: Task,
     state: TaskState,
-    extraFields: { readonly error?: string; readonly containerId?: string } = {},
+    extraFields: Pick<TaskReport, "error" | "containerId" | "checks"> = {},
   ) {
-    const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...extraFields };
+    const { checks } = task.status;
+    const report = {
+      taskId: task.id,
+      state,
+      timestamp: this.world.now,
+      message: state,
+      ...(checks && { checks }),
+      ...extraFields,
+    };
     return { kind: "reports", nodeId, reports: [report] } as const;
   }
 

@@ -56,6 +56,8 @@ function applyOption(spec: ServiceSpec, key: string, value: string): ServiceSpec
       return withTask({ ContainerSpec: { ...task.ContainerSpec, Image: value } });
     case "env":
       return withTask({ ContainerSpec: { ...task.ContainerSpec, Env: value.split(",") } });
+    case "hostname":
+      return withTask({ ContainerSpec: { ...task.ContainerSpec, Hostname: value } });
     case "secret":
       return withTask({ ContainerSpec: { ...task.ContainerSpec, Secrets: [secret(first, second)] } });
     case "constraint":

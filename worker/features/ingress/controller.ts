@@ -183,7 +183,8 @@ export class ProxyController {
       this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * maxReasonLength) });
     }
     this.#lastAttemptedAssignments = assignments;
-    await this.#abortLostRequests(unresponsiveAddresses);
+    const secondaries = [...assignments.values()].flatMap((item) => (item.kind === "routes" && item.secondaries) || []);
+    await this.#abortLostRequests(new Set([...unresponsiveAddresses, ...secondaries]));
     if (this.#hasRoutes) void this.#frozenCheck.request(); // `#abortFrozenRequests` never rejects.
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
     if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkIntervalMs);
@@ -211,8 +212,8 @@ export class ProxyController {
   }
 
   /**
-   * Aborts the requests to tasks that have become unresponsive. Call this after the tasks have been removed from the
-   * routes, so that the requests are repeated on other tasks.
+   * Aborts the requests to tasks that have become unresponsive, or are no longer the primary. Call this after the tasks have
+   * been removed from the routes, so that the requests are repeated on other tasks.
    */
   async #abortLostRequests(addresses: ReadonlySet<string>): Promise<void> {
     const lostAddresses = new Set([...addresses].filter((address) => !this.#abortedAddresses.has(address)));

@@ -112,9 +112,9 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
   });
 }
 
-function describeUnconfirmedBackends({ spec }: Service, tasks: readonly Task[]): readonly string[] {
-  return selectBackends(tasks).some(isUnconfirmed)
-    ? [`${spec.Name} cannot be confirmed as running, because its node is down; requests still go to that node`]
+function describeUnconfirmedBackends(service: Service, tasks: readonly Task[]): readonly string[] {
+  return selectBackends(service, tasks).some(isUnconfirmed)
+    ? [`${service.spec.Name} cannot be confirmed as running, because its node is down; requests still go to that node`]
     : [];
 }
 

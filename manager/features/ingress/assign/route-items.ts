@@ -15,7 +15,7 @@ import {
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { selectBackends } from "../../../../model/task/backends.ts";
+import { listDnsOnlyTasks, routesToPrimary, selectBackends } from "../../../../model/task/backends.ts";
 import { compareByAddress, toBackends } from "../../../assign/shared-items.ts";
 import { getRoutes } from "../../../store/routes.ts";
 
@@ -81,8 +81,11 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
   }));
   const replicas =
     spec.Mode.Replicated === undefined
-      ? Math.max(1, selectBackends(allTasks).length)
+      ? Math.max(1, selectBackends(service, allTasks).length)
       : (spec.Mode.Replicated.Replicas ?? 1);
+  const secondaries = routesToPrimary(service, allTasks)
+    ? listDnsOnlyTasks(service, allTasks).flatMap(({ gatewayAddress }) => gatewayAddress ?? [])
+    : [];
   return {
     kind: "routes",
     serviceId: id,
@@ -90,5 +93,6 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
     createdAt: meta.createdAt,
     replicas: getServiceSettings(spec).isStopped ? 0 : replicas,
     routes,
+    ...(secondaries.length > 0 && { secondaries: secondaries.sort() }),
   };
 }
