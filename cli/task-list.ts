@@ -21,7 +21,8 @@ export async function printTasks(
   const names = await resolveNames(api, tasks, values["no-resolve"] !== true);
   const isTruncated = values["no-trunc"] !== true && values.quiet !== true;
   const isTable = (values.format ?? "table").startsWith("table");
-  const listing = buildTaskListing(tasks, { now: now(), isTruncated, isTable, ...names });
+  const isJson = /^json$|json \.\s*\}/.test(values.format ?? "");
+  const listing = buildTaskListing(tasks, { now: now(), isTruncated, isTable, isJson, ...names });
   printList(terminal, listing, values);
 }
 
@@ -41,6 +42,7 @@ interface TaskListOptions {
   readonly isTruncated: boolean;
   /** Whether the output is a table. The older tasks of each replica slot are marked only in tables. */
   readonly isTable: boolean;
+  readonly isJson: boolean;
   readonly serviceNames: ReadonlyMap<string, string>;
   readonly nodeNames: ReadonlyMap<string, string>;
 }
@@ -53,6 +55,9 @@ function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Lis
       (left, right) =>
         compareNatural(left.name, right.name) || Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
     );
+  // Without checks, the output stays the same as that of `docker service ps`.
+  const hasChecks = tasks.some(({ Status }) => Status.Checks !== undefined);
+  const checksColumn = hasChecks ? "\t{{.Checks}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -61,13 +66,15 @@ function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Lis
       Node: "NODE",
       DesiredState: "DESIRED STATE",
       CurrentState: "CURRENT STATE",
+      Checks: "CHECKS",
       Error: "ERROR",
       Ports: "PORTS",
     },
-    table: "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
+    table: `{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}${checksColumn}\t{{.Error}}\t{{.Ports}}`,
     rows: namedTasks.map(({ task, name }, index) => {
       const isOlderTaskOfSlot = options.isTable && namedTasks[index - 1]?.name === name;
-      return toRow(task, isOlderTaskOfSlot ? ` \\_ ${name}` : name, options);
+      const row = toRow(task, isOlderTaskOfSlot ? ` \\_ ${name}` : name, options);
+      return options.isJson && !hasChecks ? row : { Checks: formatChecks(task), ...row };
     }),
   };
 }
@@ -108,6 +115,11 @@ function toRow(task: Task, name: string, options: TaskListOptions): Row {
     Node: options.nodeNames.get(task.NodeID ?? "") ?? task.NodeID ?? "",
     Ports: formatHostPorts(task.Status.PortStatus?.Ports ?? []),
   };
+}
+
+function formatChecks({ Status: { Checks: { Ready, Primary } = {} } }: Task): string {
+  const readiness = Ready && (Ready.Passing ? "ready" : "not ready");
+  return [readiness, Primary?.Passing === true && "primary"].filter(Boolean).join(", ");
 }
 
 function formatHostPorts(ports: readonly PortConfig[]): string {

@@ -107,6 +107,9 @@ export interface LiveTask {
   readonly error?: string | undefined;
   /** True if the task's node is down, in which case the task's state is unknown. */
   readonly isAway: boolean;
+  /** Absent if the task has no result of that check. */
+  readonly isReady?: boolean | undefined;
+  readonly isPrimary?: boolean | undefined;
 }
 
 export interface LiveRows {

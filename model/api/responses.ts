@@ -122,8 +122,16 @@ export interface TaskStatus {
   readonly VolumeWarning?: string;
   /** Skein extension. Set if the port of an HTTP route does not accept connections. `Err` has the details. */
   readonly RoutePorts?: "waiting" | "overdue";
+  /** Skein extension. The results of the checks of a task that runs on a reachable node. */
+  readonly Checks?: { readonly Ready?: CheckStatus; readonly Primary?: CheckStatus };
   readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
+}
+
+export interface CheckStatus {
+  readonly Passing: boolean;
+  readonly Output: string;
+  readonly Since: string;
 }
 
 /** A network as it appears inside a task response. Docker formats it differently from a network in a network list. */

@@ -7,6 +7,7 @@ import { parseNodeLossPolicy } from "../../../model/labels/service.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { type CheckStatus, describeUnready } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { type DesiredState, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { IngressLookup } from "./ingress-attachment.ts";
@@ -78,20 +79,30 @@ function convertStatus(task: Task, { now, volumeWarning, keepsTraffic }: TaskCon
   // message field.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const closedPorts = isLive(task) && task.away === undefined ? status.closedPorts : undefined;
+  const checks = task.desiredState === "running" && task.away === undefined ? status.checks : undefined;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return buildResponse<answer.TaskStatus>({
     Timestamp: formatRfc3339(status.timestamp),
     State: status.state,
     Message: status.message,
-    Err: error ?? (closedPorts && describeClosedPorts(closedPorts)) ?? imageWarning,
+    Err:
+      error ?? (closedPorts && describeClosedPorts(closedPorts)) ?? (checks && describeUnready(task)) ?? imageWarning,
     ImageWarning: imageWarning,
     VolumeWarning: volumeWarning,
     RoutePorts: closedPorts && (closedPorts.isOverdue === true ? "overdue" : "waiting"),
+    Checks: checks && {
+      ...(checks.ready && { Ready: convertCheck(checks.ready) }),
+      ...(checks.primary && { Primary: convertCheck(checks.primary) }),
+    },
     ContainerStatus: hasContainer
       ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }
       : undefined,
     PortStatus: hostPorts.length === 0 ? {} : { Ports: hostPorts },
   });
+}
+
+function convertCheck({ isPassing, output, since }: CheckStatus): answer.CheckStatus {
+  return { Passing: isPassing, Output: output, Since: formatRfc3339(since) };
 }
 
 /**

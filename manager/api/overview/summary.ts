@@ -201,5 +201,6 @@ function summarizeTask(task: Task): LiveTask | undefined {
     at: status.timestamp,
     error: status.error ?? restart?.error,
     isAway: away !== undefined,
+    ...(status.checks && { isReady: status.checks.ready?.isPassing, isPrimary: status.checks.primary?.isPassing }),
   };
 }

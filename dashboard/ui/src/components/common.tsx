@@ -15,11 +15,11 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
   return <span className={`badge ${tone}`}>{children}</span>;
 }
 
-export function getTaskTone({ state, isAway }: Pick<LiveTask, "state" | "isAway">): Tone {
+export function getTaskTone({ state, isAway, isReady }: Pick<LiveTask, "state" | "isAway" | "isReady">): Tone {
   if (state === "failed" || state === "rejected" || state === "orphaned") return "bad";
   if (state === "shutdown") return "off";
   if (isAway) return "bad";
-  return state === "running" || state === "complete" ? "good" : "busy";
+  return (state === "running" && isReady !== false) || state === "complete" ? "good" : "busy";
 }
 
 /**
@@ -30,7 +30,15 @@ export function TaskState({ task: { ID, Status, DesiredState } }: { readonly tas
   const { State: state } = Status;
   if (state === "running" && isAway) return <Badge tone="bad">unknown</Badge>;
   if (state === "running" && ["shutdown", "remove"].includes(DesiredState)) return <Badge tone="busy">stopping</Badge>;
-  return <Badge tone={getTaskTone({ state, isAway })}>{state}</Badge>;
+  const isReady = Status.Checks?.Ready?.Passing;
+  const label = isReady === undefined ? state : isReady ? "ready" : "not ready";
+  const badge = <Badge tone={getTaskTone({ state, isAway, isReady })}>{label}</Badge>;
+  if (Status.Checks?.Primary?.Passing !== true) return badge;
+  return (
+    <>
+      {badge} <Badge tone="good">primary</Badge>
+    </>
+  );
 }
 
 /** Shows one small square per task, in slot order. */

@@ -90,5 +90,15 @@ export function getStackNames({ tables: { service, network, secret, config } }: 
 
 /** Returns a string that changes whenever any of the tasks changes. */
 export function getTasksVersion(tasks: readonly LiveTask[]): string {
-  return tasks.map(({ id, state, desired, error, isAway }) => id + state + desired + error + isAway).join();
+  return tasks
+    .map(({ id, state, desired, error, isAway, isReady, isPrimary }) => [
+      id,
+      state,
+      desired,
+      error,
+      isAway,
+      isReady,
+      isPrimary,
+    ])
+    .join();
 }

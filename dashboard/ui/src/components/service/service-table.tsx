@@ -161,6 +161,7 @@ function getUpdateStatus(update: LiveUpdate): readonly [Tone, string] {
 function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
   if (running > 0) return ["good", "running"];
   if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
+  if (tasks.some(({ isReady, isAway }) => isReady === false && !isAway)) return ["busy", "not ready"];
   if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
   if (!service.isScheduled) return ["good", "complete"];
   return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];

@@ -87,6 +87,7 @@ function getSlotStep(tasks: readonly LiveTask[], outdatedTaskIds: ReadonlySet<st
   if (task === undefined) return oldTask && { task: oldTask, tone: "off", label: "waiting" };
   if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", label: "new task failed to start" };
   if (oldTask?.desired === "shutdown" && isRunning(oldTask)) return { task, tone: "busy", label: "stopping old task" };
+  if (isRunning(task) && task.isReady === false) return { task, tone: "busy", label: "new task is not ready" };
   return isRunning(task)
     ? { task, tone: "good", label: "replaced" }
     : { task, tone: "busy", label: `new task is ${task.state}` };
