@@ -117,6 +117,14 @@ test("keeps the engine from resolving the stack's names on a shared network", ()
   expect(links.map((link) => link.split(":")[1])).toEqual(expect.arrayContaining(["db", "tasks.db", "pg1", "pg2"]));
 });
 
+test("also does so for the spelling in the file, and for the usual capitals", () => {
+  create("prod_db", ["front"], { Hostname: "MainDB" });
+  const assignments = getAssignments();
+  const task = [...assignments.values()].find(({ kind }) => kind === "task");
+  const [{ links }] = getContainerNetworking(task, assignments).attachments;
+  expect(links.map((link) => link.split(":")[1])).toEqual(expect.arrayContaining(["MainDB", "maindb", "DB", "Db"]));
+});
+
 test.each(["shared", "front"])("a limited user does not take a name from a later service on network %s", (network) => {
   create("staging_redis", ["shared"], { isLimited: true });
   expect(resolve("redis")).toEqual([getVirtualIp("staging_redis")]);

@@ -59,5 +59,6 @@ function listDefinedNames(service: Service): readonly string[] {
     spec.Labels[containerNameLabel] ?? "",
     ...(service.composeFile?.names ?? []),
   ];
-  return [...new Set(names.filter((name) => /^[\w.-]+$/.test(name)).map((name) => name.toLowerCase()))];
+  // Skein's DNS server compares names in lower case, but the engine's links need the spelling that tasks will use.
+  return [...new Set(names.filter((name) => /^[\w.-]+$/.test(name)).flatMap((name) => [name.toLowerCase(), name]))];
 }

@@ -32,7 +32,13 @@ export function getStackLinks(task: TaskItem, network: NetworkItem, assignments:
   if (scope === undefined || !isSharedNetwork(network, scope.stack, assignments)) return [];
   const target = `resolved-by-skein-within-the-stack-of-task-${task.id}`;
   const names = new Set([...scope.names, ...listVisibleAliases(task, assignments)]);
-  return [...names].flatMap((name) => [`${target}:${name}`, `${target}:tasks.${name}`]);
+  const aliases = new Set([...names].flatMap((name) => [name, `tasks.${name}`, ...listUsualSpellings(name)]));
+  return [...aliases].map((alias) => `${target}:${alias}`);
+}
+
+/** The engine matches a link only in the exact spelling of the query, but a hostname in any spelling. */
+function listUsualSpellings(name: string): readonly string[] {
+  return [name.toUpperCase(), name.charAt(0).toUpperCase() + name.slice(1)];
 }
 
 /** The task may also use a short name of another stack, which a third stack's hostname must not take either. */
