@@ -27,6 +27,18 @@ test("serves current cluster metrics on the leader only", async () => {
   const web = sample.service("web", sample.spec("web", { Mode: { Replicated: { Replicas: 3 } } }));
   fake.put("service", { ...web, updateStatus: { state: "paused", startedAt: 0, message: "" } });
   fake.put("task", sample.task("t1", web));
+  const canary = sample.service("canary", sample.spec("canary", { Labels: { "com.docker.stack.namespace": "shop" } }));
+  fake.put("service", {
+    ...canary,
+    updateStatus: { state: "paused", startedAt: 0, message: "", hold: { phase: "canary_waiting" } },
+    automaticRollback: { at: 5_000, restoredSpecVersion: canary.specVersion },
+  });
+  const revisions = ["failed", "complete"].map((state, index) => ({
+    kind: "deploy",
+    state,
+    finishedAt: 7_000 + index,
+  }));
+  vi.spyOn(fake, "view").mockReturnValue({ ...fake.view(), stack: () => ({ revisions }) });
   const runs = {
     history: [
       { due: 0, outcome: "failed" as const },
@@ -54,7 +66,7 @@ test("serves current cluster metrics on the leader only", async () => {
     'swarm_manager_nodes{state="ready"} 1',
     'swarm_manager_tasks_total{state="running"} 1',
     'swarm_manager_nodes{state="down"} 0',
-    "swarm_manager_services_total 3",
+    "swarm_manager_services_total 4",
     'skein_service_tasks_desired{service="agent"} 1',
     'skein_manager_reachable{node="w1"} 0',
     'skein_node_condition{node="w1",condition="flapping"} 1',
@@ -62,6 +74,10 @@ test("serves current cluster metrics on the leader only", async () => {
     'skein_service_tasks_desired{service="web"} 3',
     'skein_job_last_run{service="dump",outcome="failed"} 1',
     'skein_service_update_state{service="web",state="paused"} 1',
+    'skein_service_update_failed{service="web"} 1',
+    'skein_service_update_failed{service="canary"} 0',
+    'skein_service_automatic_rollback_timestamp_seconds{service="canary"} 5',
+    'skein_stack_last_failure_timestamp_seconds{stack="shop"} 7',
   ]) {
     expect(led.text.split("\n")).toContain(line);
   }

@@ -7,13 +7,14 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { skein } from "../../../cli/test/session.ts";
+import { serveMetrics } from "../../../daemon/metrics-server.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { RemoteEndpoint, sha256 } from "../../../node/api/test/remote-endpoint.ts";
 import { freePort } from "../../../test/cluster/harness/cluster.ts";
 import { readOnlyCaller } from "../../../worker/docker-socket.ts";
 import { until } from "../../tools/until.ts";
-import { fillCluster } from "./test/cluster.ts";
+import { addProductionFeatures, fillCluster } from "./test/cluster.ts";
 import { Prometheus } from "./test/prometheus.ts";
 
 /*
@@ -46,9 +47,10 @@ const queries = readdirSync(`${directory}boards`).flatMap((name) => {
 });
 
 const cleanups: (() => unknown)[] = [];
-let prometheus: { readonly local: Prometheus; readonly remote: Prometheus };
+let prometheus: { readonly local: Prometheus; readonly remote: Prometheus; readonly guide: Prometheus };
 let port: number;
 let relayPort: number;
+let metricsPort: number;
 
 beforeAll(async () => {
   const endpoint = await RemoteEndpoint.start();
@@ -79,6 +81,11 @@ beforeAll(async () => {
     db: { "prometheus.port": `${port}` },
     web: {},
   });
+  addProductionFeatures(base.manager);
+  const metrics = await serveMetrics("127.0.0.1:0", base.node, "1");
+  cleanups.push(() => metrics.close().closeAllConnections());
+  metricsPort = getPort(metrics);
+  const [, guideConfig = ""] = /```yaml\n(scrape_configs:[^`]+)/.exec(read("../../../docs/guides/monitoring.md")) ?? [];
   base.manager.put("service", sample.service("broken", sample.spec("broken")));
   const text = read("prometheus.yml")
     .replaceAll("15s", "1s")
@@ -90,11 +97,15 @@ beforeAll(async () => {
     cleanups.push(() => started.stop());
     return started;
   };
-  const [local, remote] = await Promise.all([
+  const [local, remote, guide] = await Promise.all([
     start("local", text.replaceAll("unix:///var/run/docker.sock", `unix://${base.socketPath}`)),
     start("remote", await createTlsConfig(endpoint, text)),
+    start(
+      "guide",
+      `global: { scrape_interval: 1s, evaluation_interval: 1s }\nrule_files: [rules.yml]\n${guideConfig.replace(/\[m1:.*\]/, `["127.0.0.1:${metricsPort}"]`)}`,
+    ),
   ]);
-  prometheus = { local, remote };
+  prometheus = { local, remote, guide };
 });
 afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
@@ -136,7 +147,17 @@ test.each(queries)("a Grafana panel's query returns data (%s, %s)", async (_, __
     .replaceAll("$__rate_interval", "1m")
     .replaceAll("$service", "web")
     .replaceAll("$node", "m1");
-  await until({ what: filled, timeoutMs: 90_000 }, async () => (await prometheus.local.count(filled)) > 0);
+  for (const server of [prometheus.local, prometheus.guide])
+    await until({ what: filled, timeoutMs: 90_000 }, async () => (await server.count(filled)) > 0);
+});
+
+test("the guide's scrape job receives every metric that an alerting rule uses", async () => {
+  await prometheus.guide.targets(1);
+  // A metric without samples, such as the condition of a healthy node, still has metadata.
+  const scraped = Object.keys((await prometheus.guide.request("metadata")) as object);
+  const used = new Set(read("rules.yml").match(/\b(skein|swarm)_\w+/g));
+  expect(used.size).toBeGreaterThan(20);
+  expect([...used].filter((name) => !scraped.includes(name))).toEqual([]);
 });
 
 test("the Grafana dashboard's service selector includes a service that has no running tasks", async () => {

@@ -18,7 +18,10 @@ tests:
       - { series: 'skein_node_locked{instance="m3"}', values: 0x60 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 2x60 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x60 }
-      - { series: 'skein_service_update_state{service="web", state="completed"}', values: 1x60 }
+      # A canary that waits, and a manual rollback.
+      - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x60 }
+      - { series: 'skein_service_update_failed{service="web"}', values: 0x60 }
+      - { series: 'skein_service_update_state{service="api", state="rollback_completed"}', values: _x30 1x30 }
       - { series: 'skein_job_last_run{service="dump", outcome="complete"}', values: 1x60 }
       - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 3x60 }
       - { series: 'skein_certificate_expiry_timestamp_seconds{service="web"}', values: 2592000x60 }
@@ -50,7 +53,7 @@ tests:
       - { series: 'skein_node_disk_full{node="m3", directory="/var/lib/skein"}', values: 1x1500 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x1500 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x1500 }
-      - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x1500 }
+      - { series: 'skein_service_update_failed{service="web"}', values: 1x1500 }
       - { series: 'skein_job_last_run{service="dump", outcome="missed"}', values: 1x1500 }
       - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 0+1x1500 }
       - { series: 'skein_certificate_expiry_timestamp_seconds{service="web"}', values: 600000x1500 }
@@ -118,13 +121,32 @@ tests:
   - name: fires for an hour after a rollback, even across a leader change
     interval: 1m
     input_series:
-      - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m1"}', values: 1x50 }
+      - { series: 'skein_service_automatic_rollback_timestamp_seconds{service="web", instance="m1"}', values: 0x50 }
       - {
-          series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m2"}',
-          values: _x50 1x50,
+          series: 'skein_service_automatic_rollback_timestamp_seconds{service="web", instance="m2"}',
+          values: _x50 0x50,
         }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 30m
         exp_samples: [{ labels: '{alertname="RolledBack"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90m, exp_samples: [] }
+
+  - name: fires for an hour after a failed deploy
+    interval: 1m
+    input_series:
+      - { series: 'skein_stack_last_failure_timestamp_seconds{stack="shop"}', values: 0x100 }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{ labels: '{alertname="DeployFailed"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90m, exp_samples: [] }
+
+  - name: does not fire for a service that started slowly and was removed
+    interval: 1m
+    input_series:
+      - { series: 'skein_service_tasks_running{service="trial"}', values: 0 1 1 1 1 0 stale }
+      - { series: 'skein_service_tasks_desired{service="trial"}', values: 1 1 1 1 1 1 stale }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 15m, exp_samples: [] }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: [] }

@@ -65,29 +65,34 @@ groups:
           remedy: "skein service explain {{ $labels.service }}"
       - alert: TasksKeepFailing
         # A task in a crash loop runs intermittently, so TasksMissing would never fire for it.
+        # The last line leaves out removed services, and new services whose first start lowers the average.
         expr: >-
           sum by (service) (avg_over_time(skein_service_tasks_running[15m]))
           < 0.9 * sum by (service) (min_over_time(skein_service_tasks_desired[15m]))
+          and on (service) skein_service_tasks_desired and on (service) skein_service_tasks_desired offset 15m
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "Tasks of service {{ $labels.service }} are failing repeatedly"
           remedy: "skein service ps {{ $labels.service }}"
       - alert: UpdateFailed
-        expr: skein_service_update_state{state=~"paused|rollback_paused"} == 1
+        expr: skein_service_update_failed == 1
         labels: { severity: warning }
         annotations:
-          summary: "The update of service {{ $labels.service }} failed (state: {{ $labels.state }})"
+          summary: "The update of service {{ $labels.service }} failed"
           remedy: "skein service ps {{ $labels.service }}"
-      # A service keeps this state until its next update, so the rule makes the alert expire automatically.
       - alert: RolledBack
-        expr: >-
-          skein_service_update_state{state="rollback_completed"} == 1
-          unless on (service, state) skein_service_update_state offset 1h
+        expr: time() - max by (service) (skein_service_automatic_rollback_timestamp_seconds) < 3600
         labels: { severity: warning }
         annotations:
-          summary: "Service {{ $labels.service }} was rolled back within the last hour"
+          summary: "An update of service {{ $labels.service }} failed and was rolled back within the last hour"
           remedy: "skein service history {{ $labels.service }}"
+      - alert: DeployFailed
+        expr: time() - max by (stack) (skein_stack_last_failure_timestamp_seconds) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "A deploy or rollback of stack {{ $labels.stack }} failed within the last hour"
+          remedy: "skein stack history {{ $labels.stack }}"
       - alert: JobFailed
         expr: skein_job_last_run{outcome=~"failed|missed"} == 1
         labels: { severity: warning }

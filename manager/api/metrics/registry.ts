@@ -1,5 +1,7 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import type { View } from "../../../model/cluster/view.ts";
+import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getConditions } from "../../../model/node/condition.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
@@ -55,6 +57,19 @@ export class Metrics {
       "service",
       "state",
     ]),
+    updateFailed: this.#gauge("skein_service_update_failed", "Whether a failure has paused the last update", [
+      "service",
+    ]),
+    rolledBack: this.#gauge(
+      "skein_service_automatic_rollback_timestamp_seconds",
+      "Unix time at which the last update failed and was rolled back",
+      ["service"],
+    ),
+    stackFailure: this.#gauge(
+      "skein_stack_last_failure_timestamp_seconds",
+      "Unix time at which a deploy or rollback of the stack last failed",
+      ["stack"],
+    ),
     run: this.#gauge("skein_job_last_run", "Outcome of a scheduled job's last run, in the outcome label", [
       "service",
       "outcome",
@@ -129,15 +144,23 @@ export class Metrics {
     gauges.secrets.set([...view.secrets()].length);
     gauges.configs.set([...view.configs()].length);
     for (const service of services) this.#readService(view, service);
+    for (const stack of new Set(services.flatMap(({ spec }) => spec.Labels[stackLabel] ?? []))) {
+      const failed = view.stack(stack)?.revisions.filter(({ kind, state }) => kind !== "import" && state === "failed");
+      const times = failed?.flatMap(({ finishedAt }) => finishedAt ?? []) ?? [];
+      if (times.length > 0) gauges.stackFailure.set({ stack }, Math.max(...times) / 1_000);
+    }
   }
 
   #readService(view: View, service: Service): void {
-    const { running, desired, update, run } = this.#gauges;
+    const { running, desired, update, updateFailed, rolledBack, run } = this.#gauges;
     const name = { service: service.spec.Name };
     const last = service.runs && findLastRun(service.runs);
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
     if (service.updateStatus !== undefined)
       update.set({ ...name, state: getReportedUpdateState(service.updateStatus) }, 1);
+    updateFailed.set(name, getUpdateFailure(service) === undefined ? 0 : 1);
+    const rollback = getAutomaticRollback(service);
+    if (rollback !== undefined) rolledBack.set(name, rollback.at / 1_000);
     if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
     const taskCounts = countRunning(view, service, [...view.tasksOfService(service.id)]);
     running.set(name, taskCounts.running);

@@ -1,5 +1,7 @@
+import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
 import { type FakeManager, sample } from "../../../../manager/api/test/fake-manager.ts";
+import type { BackupTarget } from "../../../../model/backup/target.ts";
 import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
@@ -25,4 +27,33 @@ export function fillCluster(manager: FakeManager, services: Readonly<Record<stri
     manager.put("task", sample.task(`${name}1`, service, { nodeId, attachments }));
     manager.put("task", sample.task(`${name}0`, service, { nodeId, attachments, status, desiredState: "shutdown" }));
   }
+}
+
+/** Gives the service `web` a route with traffic, a backup, and a standby copy. */
+export function addProductionFeatures(manager: FakeManager): void {
+  const web = assertPresent(manager.view().service(asId("web")), "the service web");
+  const { id, meta, spec } = web;
+  const nodeId = asId<"node">("n1");
+  const Labels = { "skein.http.host": "shop.test", "skein.http.port": "80", "skein.standby": "30s" };
+  const Mounts = [{ Type: "volume", Source: "data", Target: "/data" }] as const;
+  const TaskTemplate = { ...sample.spec("web").TaskTemplate, ContainerSpec: { Image: "web", Mounts } };
+  manager.put("service", { ...web, spec: { ...spec, Labels, TaskTemplate } });
+  const statistics = { requests: 9, responses4xx: 2, responses5xx: 1, latencyMs: 5 };
+  manager.queryClients.set(nodeId, {
+    supports: () => true,
+    sendQuery: async () => ({ routes: { "web/": statistics } }),
+  });
+  // The metrics read only the ID of a target.
+  manager.put("backupTarget", { id: "offsite", meta } as BackupTarget);
+  manager.put("backupSchedule", {
+    id,
+    meta,
+    target: "offsite",
+    due: {},
+    slots: { 1: { since: 0, lastGoodAt: sample.at } },
+  });
+  manager.put("volume", { id: "n1/data", meta, name: "data", content: "data", nodeId, hostname: "m1" });
+  manager.put("node", sample.node("n3", "w1"));
+  const source = { serviceId: id, slot: 1, volumes: ["data"], from: nodeId };
+  manager.put("standby", { id: "standby", meta, ...source, to: asId("n3"), wantedSince: 0, capturedAt: sample.at });
 }
