@@ -22,7 +22,8 @@ export const restore = command({
   summary: "Restore a service's volumes from a backup",
   about:
     "Restore a backup into new volumes while the service keeps running. Then stop the task, switch it to the restored data, and " +
-    "start it again. Volumes that are not in the backup are not changed. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them.",
+    "start it again. Volumes that are not in the backup are not changed. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them. " +
+    "A dump of a service with a primary check is instead loaded into the running primary, and the previous data is not kept.",
   examples: [
     ["skein backup restore shop_db", "Restore the newest backup"],
     [
@@ -85,7 +86,7 @@ async function restoreService(
   const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);
-  if (exitCode !== 0 || values.detach === true) return exitCode;
+  if (exitCode !== 0 || values.detach === true || plan.Primary !== undefined) return exitCode;
   const { ID, UpdateStatus, PreviousSpec } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
   if (UpdateStatus?.Phase !== undefined && PreviousSpec === undefined) {
     printWarnings(context, [`service ${service} starts only after its release command has succeeded`]);
@@ -106,10 +107,20 @@ async function restoreService(
   );
 }
 
-function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNullable<RunResponse["Plan"]>): string {
+function formatPlan({
+  Backup,
+  AgeSeconds,
+  Hostname,
+  Volumes,
+  Abandons,
+  Primary,
+}: NonNullable<RunResponse["Plan"]>): string {
   const age = formatApproximateDuration(AgeSeconds * 1_000).toLowerCase();
+  const summary = `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`;
+  if (Primary !== undefined)
+    return `${summary}\nThe restore command writes the dump into the live database of the primary, ${Primary} on ${Hostname}. The current data is not kept.\n`;
   const lines = [
-    `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`,
+    summary,
     `The backup contains ${Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.`,
     `The restore replaces ${Volumes.join(", ")} on ${Hostname}. Changes made after the backup will be missing from the restored data.`,
     ...(Backup.Snapshots.some(({ Volume }) => Volume === undefined)

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
+import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
@@ -35,7 +36,8 @@ export function listSlots(view: View, service: Service): readonly number[] {
  */
 function listSlotsWithData(view: View, service: Service): readonly number[] {
   const scheduled = Object.keys(view.backupSchedule(service.id)?.slots ?? {}).map(Number);
-  if (scheduled.length > 0) return scheduled.filter((slot) => locateSlot(view, service, slot).kind !== "anywhere");
+  if (scheduled.length > 0 && !dumpsPrimary(service.spec))
+    return scheduled.filter((slot) => locateSlot(view, service, slot).kind !== "anywhere");
   const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
   const used = [...Object.keys(service.homes ?? {}).map(Number), ...tasks.map(({ slot }) => slot)];
   const slotsByData = new Map<string, number>();

@@ -150,6 +150,8 @@ export interface RunResponse {
     readonly Volumes: readonly string[];
     /** The hosts whose copies of the volumes will be marked as abandoned. */
     readonly Abandons: readonly string[];
+    /** The name of the running task into which the dump is loaded. No volume is replaced if this is set. */
+    readonly Primary?: string;
   };
   readonly Warnings: readonly string[];
 }

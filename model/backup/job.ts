@@ -38,7 +38,7 @@ export interface BackupJobItem {
   readonly scratchTask?: TaskItem;
 }
 
-export type BackupJob = VolumesJob | DumpJob | StateJob | CommitJob | ForgetJob | RestoreJob | InstallJob;
+export type BackupJob = VolumesJob | DumpJob | StateJob | CommitJob | ForgetJob | RestoreJob | LoadJob | InstallJob;
 
 /** The checks of the jobs that store a backup. */
 export interface BackupChecks {
@@ -175,6 +175,18 @@ export interface RestoreJob {
    * job fails if the repository lacks `lastBackup`.
    */
   readonly verifies?: { readonly lastBackup?: LastBackup };
+}
+
+/**
+ * Runs `sh -c command` in the task's own container, with the dump as its input, and then `sh -c checkCommand`. If skeind
+ * restarts after the command has started, the job fails instead of running again.
+ */
+export interface LoadJob {
+  readonly kind: "load";
+  readonly taskId: TaskId;
+  readonly snapshot: Snapshot;
+  readonly command: string;
+  readonly checkCommand?: string;
 }
 
 export interface StagedVolume {

@@ -55,6 +55,8 @@ export interface BackupRun
   readonly backup?: StoredBackup;
   /** For a restore or recovery: the volumes that it was authorized to replace. Absent if 0.1 queued it. */
   readonly volumes?: readonly string[];
+  /** For a restore: the dump is loaded into the running primary, and `volumes` is empty. */
+  readonly loadsIntoPrimary?: true;
   /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
   readonly abandoned?: readonly NodeId[];
   /** The time when the backup run stopped the task. */
@@ -75,6 +77,7 @@ export interface BackupRun
  * The steps of each kind of run, in order (steps in brackets are optional):
  * - backup: [warmUp, stopping,] store, commit
  * - restore and recover: restore, stopping, install
+ * - restore with `loadsIntoPrimary`: restore
  * - verify: [list,] restore
  * - prune: list, forget
  */

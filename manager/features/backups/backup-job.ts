@@ -1,6 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
+import type { RunKind } from "../../../model/backup/api.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../../model/backup/job.ts";
+import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
 import { type BackupDescription, formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
@@ -19,9 +21,11 @@ import {
   locateReplica,
   type Replica,
 } from "../../operations/replica.ts";
+import { listSlots } from "../../operations/slots.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { keepsMinAvailable } from "../../volume/move-checks.ts";
+import { findPrimaryTask } from "./primary.ts";
 
 /** The reason why a backup or restore cannot start now. */
 export interface BackupObstacle {
@@ -44,6 +48,18 @@ export function findDataNode(view: View, replica: Replica): NodeId | BackupObsta
   };
 }
 
+/** Returns the node on which a run reads or writes the replica's data. */
+export function findRunNode(view: View, replica: Replica, kind: RunKind): NodeId | BackupObstacle {
+  const { service } = replica;
+  if (!dumpsPrimary(service.spec)) return findDataNode(view, replica);
+  const primary = findPrimaryTask(view, service);
+  if (!("obstacle" in primary)) return primary.nodeId;
+  if (kind !== "verify") return primary;
+  // A verification has its own container, and matters most while the service is broken.
+  const nodes = listSlots(view, service).map((slot) => findDataNode(view, { service, slot }));
+  return nodes.find((node) => typeof node === "string") ?? primary;
+}
+
 interface BackupInput extends Replica {
   readonly policy: BackupPolicy;
   readonly nodeId: NodeId;
@@ -56,11 +72,14 @@ interface BackupInput extends Replica {
  * Returns the job that backs up the replica's data. In `stop` mode, this is the first pass, which copies the data while
  * the task is still running.
  */
-export function planBackupJob(view: View, input: BackupInput): VolumesJob | DumpJob | BackupObstacle {
-  const { service, slot, policy, nodeId, runId, now } = input;
+export function planBackupJob(view: View, request: BackupInput): VolumesJob | DumpJob | BackupObstacle {
+  const { service, slot, policy, nodeId, runId, now } = request;
+  const primary = dumpsPrimary(service.spec) ? findPrimaryTask(view, service) : undefined;
+  if (primary !== undefined && "obstacle" in primary) return primary;
+  const input = { ...request, slot: primary?.slot ?? slot };
   const { mode, command } = policy;
   const tasks = listTasks(view, input).filter(isLive);
-  const running = tasks.find((task) => isRunning(task) && task.nodeId === nodeId);
+  const running = primary ?? tasks.find((task) => isRunning(task) && task.nodeId === nodeId);
   const description: BackupDescription = {
     id: runId,
     clusterId: view.cluster()?.id ?? "",

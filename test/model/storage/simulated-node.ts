@@ -125,6 +125,9 @@ export class SimulatedNode {
         this.volumes.set(stagingName, snapshot === undefined ? 0 : target.read(snapshot));
         return "";
       }
+      case "load":
+        this.volumes.set(assertPresent(this.containers.get(job.taskId)?.[0], "a volume"), target.read(job.snapshot));
+        return "";
       case "install":
         return this.#install(assertPresent(job.volumes[step], "a volume"));
     }

@@ -13,7 +13,8 @@ import {
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import type { InstallJob, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import type { InstallJob, LoadJob, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
 import { taskWith } from "../../test/sample.ts";
 import { toScratchPlan } from "./scratch-container.ts";
 import { BackupStore } from "./store.ts";
@@ -376,5 +377,46 @@ describe("install", () => {
     await expect.poll(async () => (await node.poll(id, 20)).message, { timeout: 20_000 }).toContain("failed to switch");
     expect(read("data")).toBe("old");
     expect(existsSync(node.path("data.before", "rows"))).toBe(false);
+  });
+});
+
+describe("loading a dump into a running task", () => {
+  const loaded: string[] = [];
+  let job: LoadJob;
+
+  beforeEach(async () => {
+    loaded.length = 0;
+    node.engine.onExec = async ({ command, input, onOutput }) => {
+      await onOutput?.(Buffer.from("rows"));
+      if (command !== "dump") loaded.push(input === undefined ? command : await text(input));
+      return { exitCode: command === "false" ? 1 : 0, messages: "" };
+    };
+    const snapshot = toSnapshot(await node.run({ kind: "dump", taskId: node.taskId, command: "dump", tags: [] }));
+    job = { kind: "load", taskId: node.taskId, snapshot, command: "load" };
+  });
+
+  test("runs the restore command and then the check, without another container or volume", async () => {
+    const { length } = node.engine.calls;
+    const { error } = await node.run({ ...job, checkCommand: "false" });
+    expect(error).toBe("the check command exited with code 1; the dump was loaded, but the data may be incomplete");
+    expect([loaded, node.engine.calls.slice(length)]).toEqual([["rows", "false"], []]);
+  });
+
+  test("starts no command if the dump cannot be read to its end", async () => {
+    node.wrapRestic('case "$*" in *dump*) printf ro; exit 1;; esac');
+    expect((await node.run(job)).state).toBe("failed");
+    expect(loaded).toEqual([]);
+  });
+
+  test("does not load the dump again after a restart of skeind", async () => {
+    const started = Promise.withResolvers<void>();
+    node.engine.onExec = ({ signal }) => {
+      started.resolve();
+      return abortable(new Promise<never>(() => undefined), signal);
+    };
+    void node.run(job);
+    await started.promise;
+    await node.restart();
+    expect((await node.run(job)).error).toContain("skeind restarted while the dump was being loaded");
   });
 });

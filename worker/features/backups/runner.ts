@@ -22,6 +22,7 @@ import { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
 import { applySwaps, installVolumes, resumeRenames } from "./install-job.ts";
+import { loadDump } from "./load-job.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
 import { removeStagingResources, restoreBackup } from "./restore-job.ts";
@@ -273,6 +274,8 @@ export class BackupRunner {
           await requireLastBackup(job.verifies.lastBackup, repository);
           return { ...result, isUncached: true };
         }
+        case "load":
+          return await loadDump(item.runId, job, repository, context);
         case "commit": {
           if (job.readsBack === true) await repository.readBack(job.snapshotIds);
           else await repository.checkIndex();

@@ -1,6 +1,7 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
+import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import {
   findDefaultBackup,
   isFromReplacedManager,
@@ -11,6 +12,7 @@ import {
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
@@ -25,7 +27,9 @@ import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findLastNode, type Replica } from "../../../operations/replica.ts";
-import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
+import { selectRestoreSlot } from "../../../operations/slots.ts";
+import { findRunNode } from "../backup-job.ts";
+import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
   checkDestination,
   describeAmbiguousDump,
@@ -38,6 +42,7 @@ import {
   findRestoreNode,
   isDump,
   planRestoreJob,
+  type RestoreInput,
 } from "../restore-plan.ts";
 import { describeFailedVerification } from "../verification.ts";
 import {
@@ -70,12 +75,15 @@ export async function handleVerify(manager: ManagerBackend, call: Call): Promise
   const service = findRestoredService(manager.view(), call);
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
-  const slots = selectSlots(manager.view(), service, request.Slot);
+  const slots = selectBackupSlots(manager.view(), service, request.Slot);
   const listing = await listServiceBackups(manager, { target, service, from: request.From }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backups = [...new Set(slots.map((slot) => selectBackup(view, listing, { service, slot }, { request, now })))];
-  for (const backup of backups)
-    requireReadableBackup(view, listing, { backup, nodeId: findLastNode(view, { service, slot: backup.slot }) });
+  for (const backup of backups) {
+    const replica = { service, slot: backup.slot };
+    const node = dumpsPrimary(service.spec) ? findRunNode(view, replica, "verify") : findLastNode(view, replica);
+    requireReadableBackup(view, listing, { backup, nodeId: typeof node === "string" ? node : undefined });
+  }
   const { repository } = listing;
   const command = { kind: "verifyBackup", id: service.id, target: target.id, backups, repository } as const;
   const result = await submitWithTimeout(manager, command, call.signal);
@@ -94,9 +102,13 @@ export async function handleRestore(
   const fields = ["Slot", "Backup", "From", "Target", "DryRun"] as const;
   const request = readRunRequest(call, kind === "recover" ? [...fields, "Node"] : fields);
   const service = findRestoredService(manager.view(), call);
-  const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
+  if (kind === "recover") rejectMemberRecovery(service);
+  const primary = dumpsPrimary(service.spec) ? requirePrimaryTask(manager.view(), service) : undefined;
+  if (primary !== undefined) selectBackupSlots(manager.view(), service, request.Slot);
+  const replica = { service, slot: primary ? primaryDumpSlot : selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
-  const nodeId = await selectDestination(manager, replica, { kind, requested: request.Node }, call.signal);
+  const nodeId =
+    primary?.nodeId ?? (await selectDestination(manager, replica, { kind, requested: request.Node }, call.signal));
   const listing = await listServiceBackups(manager, { target, service, from: request.From, nodeId }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backup = selectBackup(view, listing, replica, { request, now });
@@ -115,16 +127,13 @@ export async function handleRestore(
   if (request.DryRun === true && call.caller.role !== "admin")
     await submitWithTimeout(manager, { ...command, isDryRun: true }, call.signal);
   requireReadableBackup(view, listing, { backup, nodeId, isRecovery: kind === "recover" });
-  const input = { ...replica, kind, backup, nodeId };
-  const { job, warnings } = planRestoreJob(view, input, "");
-  const abandonedCopies = checkDestination(view, input, job);
+  const { warnings, ...effects } = describeEffects(view, { ...replica, kind, backup, nodeId });
   const Plan: RunResponse["Plan"] = {
     Backup: toBackupSummary(view, backup, listing),
     AgeSeconds: Math.max(0, Math.round((now - backup.time) / 1_000)),
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
-    Volumes: job.volumes.map(({ name }) => name),
-    Abandons: [...new Set(abandonedCopies.filter((copy) => copy.nodeId !== nodeId).map(({ hostname }) => hostname))],
+    ...effects,
   };
   const result = request.DryRun === true ? { warnings } : await submitWithTimeout(manager, command, call.signal);
   const Warnings = [
@@ -137,9 +146,29 @@ export async function handleRestore(
     ...(request.From === undefined ? [describeMissingBackup(view, listing, replica) ?? []].flat() : []),
     ...(kind === "recover"
       ? [...describeNewerCopies(view, replica, backup), ...describeUnusedCopies(view, replica)]
-      : describeOutdatedDestination(view, replica, nodeId)),
+      : primary
+        ? []
+        : describeOutdatedDestination(view, replica, nodeId)),
   ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
+}
+
+type Effects = Pick<NonNullable<RunResponse["Plan"]>, "Volumes" | "Abandons" | "Primary">;
+
+/** Throws PRECONDITION if the restore is not possible. */
+function describeEffects(view: View, input: RestoreInput): Effects & { readonly warnings: readonly string[] } {
+  const { service, backup, nodeId } = input;
+  if (dumpsPrimary(service.spec)) {
+    const { task } = planLoadJob(view, service, backup);
+    return { Volumes: [], Abandons: [], Primary: `${service.spec.Name}.${task.slot}`, warnings: [] };
+  }
+  const { job, warnings } = planRestoreJob(view, input, "");
+  const abandonedCopies = checkDestination(view, input, job);
+  return {
+    Volumes: job.volumes.map(({ name }) => name),
+    Abandons: [...new Set(abandonedCopies.filter((copy) => copy.nodeId !== nodeId).map(({ hostname }) => hostname))],
+    warnings,
+  };
 }
 
 function selectSlot(view: View, service: Service, requested: number | undefined): number {
@@ -250,6 +279,9 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
     isFromReplacedManager(backup, manager.view().cluster()) &&
       "the backup was made by a replaced manager after the recovery, so it lacks the writes of this cluster",
     backup.service !== service.spec.Name && `the backup was made by service ${backup.service}`,
+    !dumpsPrimary(service.spec) &&
+      getServiceSettings(service.spec).checks.primary !== undefined &&
+      `only replica ${slot} is restored, and the primary may overwrite its data again: to restore all replicas, back up a dump with ${backupLabel.command}`,
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
     isDump(backup) &&
       !(backupLabel.verifyCommand in service.spec.Labels) &&

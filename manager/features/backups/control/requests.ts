@@ -1,5 +1,6 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
+import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import { type BackupRun, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
@@ -12,7 +13,8 @@ import { isNodeLost } from "../../../operations/replica.ts";
 import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { formatSlotFlag } from "../../../volume/hints.ts";
-import { findDataNode, planBackupJob } from "../backup-job.ts";
+import { findRunNode, planBackupJob } from "../backup-job.ts";
+import { planLoadJob, rejectMemberRecovery, selectBackupSlots } from "../primary.ts";
 import { checkDestination, planRestoreJob } from "../restore-plan.ts";
 import { cancelledError, findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
@@ -35,9 +37,9 @@ export function backUpService(
   const service = getServingService(requireRow(draft, "service", command.id));
   const policy = requireBackupPolicy(service.spec);
   requireTarget(draft, policy.target);
-  const runs = selectSlots(draft, service, command.slot).map((slot): NewRun => {
+  const runs = selectBackupSlots(draft, service, command.slot).map((slot): NewRun => {
     requireAdmission(draft, service, { kind: "backup", slot });
-    const node = findDataNode(draft, { service, slot });
+    const node = findRunNode(draft, { service, slot }, "backup");
     const input = { service, slot, policy, runId: "", now: context.now };
     const job = typeof node === "string" ? planBackupJob(draft, { ...input, nodeId: node }) : node;
     // Fail immediately unless the obstacle is temporary. Otherwise the user would have to wait until the queued run
@@ -58,8 +60,8 @@ export function verifyBackups(
   requireBackupPolicy(service.spec);
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
-    selectSlots(draft, service, backup.slot);
-    const node = findDataNode(draft, { service, slot: backup.slot });
+    if (!dumpsPrimary(service.spec)) selectSlots(draft, service, backup.slot);
+    const node = findRunNode(draft, { service, slot: backup.slot }, "verify");
     if (typeof node !== "string" && node.isBrief !== true)
       throw precondition(
         `cannot verify ${service.spec.Name}.${backup.slot}, because a verification runs on the node that has the replica's data: ${node.obstacle}`,
@@ -79,6 +81,13 @@ export function restoreService(
   const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";
   requireTarget(draft, target);
+  if (kind === "recover") rejectMemberRecovery(service);
+  if (dumpsPrimary(service.spec)) {
+    requireAdmission(draft, service, { kind, slot: primaryDumpSlot });
+    planLoadJob(draft, service, backup);
+    const run = { kind, slot: primaryDumpSlot, backup, volumes: [], loadsIntoPrimary: true } as const;
+    return queueRuns(draft, [{ ...getRunSubject(target, service, repository), ...run }], context);
+  }
   selectRestoreSlot(draft, service, slot);
   for (const other of listUnfinishedRuns(draft)) {
     // Cancel the runs on a lost node, including a run that is replacing the data there. Nothing else ends that run.

@@ -32,7 +32,10 @@ export const maxHistoryRunsPerReplica = 10;
 const maxHistoryRuns = 1_000;
 
 export type NewRun = RunSubject &
-  Pick<BackupRun, "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup" | "volumes">;
+  Pick<
+    BackupRun,
+    "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup" | "volumes" | "loadsIntoPrimary"
+  >;
 
 export function queueRun(draft: Draft, fields: NewRun, context: RunContext): BackupRun {
   const number = [...draft.backupRuns()].reduce((highest, run) => Math.max(highest, run.number), 0) + 1;

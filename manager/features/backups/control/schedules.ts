@@ -8,8 +8,8 @@ import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
-import { listSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { listBackupSlots } from "../primary.ts";
 import { queuePruning } from "./prune.ts";
 import { findDuplicateRun, findLastVerification, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
 
@@ -55,7 +55,7 @@ function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
       {
         target,
         service,
-        slots: listSlots(draft, service),
+        slots: listBackupSlots(draft, getServingService(service)),
         backup,
         verify,
         keep: policy.keep && formatRetention(policy.keep),

@@ -10,8 +10,9 @@ import { getServingService } from "../../../../model/release/hold.ts";
 import type { Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { type BackupObstacle, findDataNode, planBackupJob, planInspection } from "../backup-job.ts";
+import { type BackupObstacle, findDataNode, findRunNode, planBackupJob, planInspection } from "../backup-job.ts";
 import { findLastBackup, getRepositoryExpectation } from "../known-repositories.ts";
+import { listBackupSlots, planLoadJob } from "../primary.ts";
 import { planRestoreJob } from "../restore-plan.ts";
 import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
@@ -39,7 +40,8 @@ export function isObsolete(view: View, run: BackupRun): boolean {
   const service = findReplica(view, run)?.service;
   const policy = service && getBackupPolicy(service.spec);
   if (service === undefined || policy === undefined) return true;
-  if (run.kind !== "prune" && !listSlots(view, service).includes(run.slot)) return true;
+  const slots = [...listBackupSlots(view, service), ...(run.kind === "verify" ? listSlots(view, service) : [])];
+  if (run.kind !== "prune" && !slots.includes(run.slot)) return true;
   return run.kind !== "verify" && policy.target !== run.target;
 }
 
@@ -74,7 +76,7 @@ export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId
   if (run.service === undefined) return leaderId;
   const replica = findReplica(view, run);
   if (run.nodeId === undefined && replica !== undefined) {
-    if (run.kind !== "prune") return findDataNode(view, replica);
+    if (run.kind !== "prune") return findRunNode(view, replica, run.kind);
     // A prune needs no volume, but a directory target may be mounted only on the nodes that make the backups.
     const dataNodes = listSlots(view, replica.service).map((slot) => findDataNode(view, { ...replica, slot }));
     return dataNodes.find((node) => typeof node === "string") ?? leaderId;
@@ -137,6 +139,11 @@ export function startRun(
 export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica): void {
   const { kind, backup, nodeId } = run;
   if (backup === undefined || kind === "backup" || kind === "prune") return;
+  if (run.loadsIntoPrimary === true) {
+    const { job, task } = planLoadJob(draft, replica.service, backup);
+    assignJob(draft, { ...run, nodeId: task.nodeId, hostname: getNodeName(draft, task.nodeId) }, "restore", job);
+    return;
+  }
   const { job } = planRestoreJob(draft, { ...replica, kind, backup, nodeId }, run.id);
   const added = job.volumes.find(({ name }) => run.volumes?.includes(name) === false);
   if (added !== undefined)

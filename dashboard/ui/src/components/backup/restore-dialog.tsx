@@ -65,7 +65,9 @@ export function RestoreDialog({
       description={
         isRecovery
           ? "Restores a backup on another node, and starts the service there."
-          : "Replaces the volumes that the backup contains. The service stops while its data is replaced."
+          : plan?.Primary === undefined
+            ? "Replaces the volumes that the backup contains. The service stops while its data is replaced."
+            : "Loads the dump into the running primary."
       }
       command={formatCommand(
         isRecovery ? "service recover --from-backup --backup" : "backup restore --backup",
@@ -134,8 +136,19 @@ interface RestoreEffectsProps {
 function RestoreEffects({
   kind,
   name,
-  plan: { Backup, Volumes, Hostname, AgeSeconds, Abandons },
+  plan: { Backup, Volumes, Hostname, AgeSeconds, Abandons, Primary },
 }: RestoreEffectsProps): ReactNode {
+  if (Primary !== undefined)
+    return (
+      <ul className="effects" aria-label="Effects">
+        <li>
+          The restore command writes the dump into the live database of <b>{Primary}</b> on {Hostname}.
+        </li>
+        <li>
+          The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The current data is not kept.
+        </li>
+      </ul>
+    );
   const volumes = <b>{Volumes.join(", ")}</b>;
   return (
     <ul className="effects" aria-label="Effects">

@@ -148,7 +148,9 @@ function getServiceStatus(
   const isSettled = update?.state === "completed" || update?.state === "rollback_completed";
   if (update !== undefined && !isSettled) return getUpdateStatus(update);
   if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
-  if (running < desired) return ["busy", "degraded"];
+  const unready = tasks.filter(({ isReady, isAway }) => isReady === false && !isAway).length;
+  if (unready >= running) return ["bad", "not ready"];
+  if (running - unready < desired) return ["busy", "degraded"];
   if (!hasProblem) return ["good", "running"];
   return update?.state === "rollback_completed" ? getUpdateStatus(update) : ["busy", "warning"];
 }
@@ -161,7 +163,6 @@ function getUpdateStatus(update: LiveUpdate): readonly [Tone, string] {
 function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
   if (running > 0) return ["good", "running"];
   if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
-  if (tasks.some(({ isReady, isAway }) => isReady === false && !isAway)) return ["busy", "not ready"];
   if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
   if (!service.isScheduled) return ["good", "complete"];
   return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
