@@ -104,7 +104,7 @@ describe("a deploy that removes a route", () => {
   test("names its host", async () => {
     const file = withWeb({ "x-skein": route("a.test") });
     expect((await deploy("shop", file, "--dry-run")).stdout).toMatch(/service shop_web: .*removes route b.test\n/);
-    expect((await deploy("shop", file)).stdout.match(/^Removing .*/gm)).toEqual([
+    expect((await deploy("shop", file)).stderr.match(/Removing .*/gm)).toEqual([
       "Removing route b.test from service shop_web",
     ]);
   });

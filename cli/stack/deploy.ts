@@ -16,6 +16,7 @@ import { type Context, command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 import { openProjectFiles } from "./project-files.ts";
+import { findPrompt } from "./prompt.ts";
 import { revisionFlags } from "./revision-flags.ts";
 import { findCaller } from "./viewer.ts";
 
@@ -28,7 +29,6 @@ const flags = {
   "resolve-image": stringFlag(
     'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
   ),
-  strict: boolFlag("Fail before the stack changes if there are warnings"),
   "with-registry-auth": boolFlag("Send registry credentials to the nodes that pull the images"),
 };
 
@@ -93,6 +93,7 @@ export const deploy = command({
       plan,
       options: values,
       builtImages: builds,
+      confirm: findPrompt(context, values.yes),
       ...(values["with-registry-auth"] && { getRegistryAuth }),
     };
     return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);

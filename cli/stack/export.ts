@@ -1,32 +1,30 @@
-import { exportCompose } from "../../client/compose/export/stack.ts";
-import { CliError } from "../../client/error.ts";
-import { fetchReferencedNetworks } from "../../client/stack/networks.ts";
-import { listStackServices } from "../../client/stack/services.ts";
+import { exportRevision, exportRunningStack } from "../../client/stack/export.ts";
 import { command } from "../command.ts";
+import { uintFlag } from "../flag.ts";
 import { isViewer } from "./viewer.ts";
 
 export const exportStack = command({
-  usage: "stack export STACK",
+  usage: "stack export [OPTIONS] STACK",
   summary: "Export a running stack as a Compose file",
   about:
-    "Print the current state of a stack as a Compose file, including changes made since the last deploy. Secrets and configs are declared " +
-    "external, so their contents are not exported. The output also omits depends_on and the subnets of overlay networks.",
+    "Print the revision that runs as a Compose file, with its depends_on order, its image digests, and the changes that other commands have made since. " +
+    "Secrets and configs are declared external, so their contents are not exported. The output omits the subnets that the managers have assigned.",
   examples: [
     ["skein stack export shop", "Show the running configuration"],
     ["skein stack export shop > compose.yml", "Recover a lost Compose file"],
+    ["skein stack export --revision 7 shop", "Show the images and settings of revision 7"],
   ],
   next: "skein stack deploy --dry-run -c FILE STACK",
-  flags: {},
+  flags: { revision: uintFlag("Export this revision of the history, as it was deployed") },
   arguments: { min: 1, max: 1 },
-  run: async ({ api, terminal }, _values, [stack = ""]) => {
-    const specs = (await listStackServices(api, stack)).map(({ Spec }) => Spec);
-    if (specs.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
+  run: async ({ api, terminal }, { revision }, [stack = ""]) => {
+    const text = await (revision === undefined ? exportRunningStack(api, stack) : exportRevision(api, stack, revision));
     const { print } = terminal.isInteractive ? terminal : terminal.exact;
     if (await isViewer(api))
       print(
         "# The view role cannot read environment variable values or driver options. Fill them in before deploying.\n",
       );
-    print(exportCompose(specs, await fetchReferencedNetworks(api, specs)));
+    print(text);
     return 0;
   },
 });

@@ -1,7 +1,8 @@
 import { CliError } from "../../client/error.ts";
-import { listRevisions } from "../../client/stack/revisions.ts";
+import { describeMessage, listRevisions } from "../../client/stack/revisions.ts";
 import { listStackServices } from "../../client/stack/services.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
+import { shortenDigests } from "../../client/text/image.ts";
 import { truncate } from "../../client/text/table.ts";
 import type { StackRevisionSummary } from "../../model/stack/api.ts";
 import { command } from "../command.ts";
@@ -17,7 +18,9 @@ const titles = {
   By: "BY",
   Action: "ACTION",
   State: "STATE",
+  Running: "RUNNING",
   Changed: "CHANGED",
+  Images: "IMAGES",
   Message: "MESSAGE",
   Error: "ERROR",
 };
@@ -26,7 +29,8 @@ export const history = command({
   usage: "stack history [OPTIONS] STACK",
   summary: "List the revisions of a stack",
   about:
-    "List a stack's deploys and rollbacks, newest first, with the time, author, result and changed services. An unchanged deploy creates no revision. " +
+    "List a stack's deploys and rollbacks, newest first, with the time, author, result, changed services and images. RUNNING marks the revision that the services have now, or names the services if they have different revisions. " +
+    "A rollback shows the message of the deploy that it restores. An unchanged deploy creates no revision. " +
     "The next deploy records changes by 'docker stack deploy' or 'service update' as an import.",
   examples: [
     ["skein stack history shop", "List all stored revisions"],
@@ -50,6 +54,15 @@ export const history = command({
     const isComplete = values["no-trunc"] === true || values.format !== undefined;
     const shorten = (text: string): string =>
       isComplete ? text : truncate(text.replaceAll(/\s+/g, " "), maxCellLength);
+    const formatNames = (names: readonly string[]): string =>
+      shorten(names.map((name) => name.replace(`${stack}_`, "")).join(", "));
+    const isMixed = revisions.filter(({ Running = [] }) => Running.length > 0).length > 1;
+    const formatRunning = ({ Running = [] }: StackRevisionSummary): string =>
+      isMixed || Running.length === 0 ? formatNames(Running) : "yes";
+    const formatImages = (revision: StackRevisionSummary): string => {
+      const text = listImages(revision).join(", ");
+      return isComplete ? text : shorten(shortenDigests(text));
+    };
     const rows = revisions.toReversed().map((revision) => ({
       ID: revision.Number,
       Revision: revision.Number,
@@ -58,16 +71,23 @@ export const history = command({
       By: revision.By ?? "",
       Action: describeAction(revision),
       State: revision.State,
-      Changed: shorten(revision.Changed.map((name) => name.replace(`${stack}_`, "")).join(", ")),
-      Message: shorten(revision.Message ?? ""),
+      Running: formatRunning(revision),
+      Changed: formatNames(revision.Changed),
+      Images: formatImages(revision),
+      Message: shorten(describeMessage(revision)),
       Error: shorten(revision.Error ?? ""),
     }));
     const errorColumn = rows.some((row) => row.Error !== "") ? "\t{{.Error}}" : "";
-    const table = `{{.Revision}}\t{{.Created}}\t{{.By}}\t{{.Action}}\t{{.State}}\t{{.Changed}}\t{{.Message}}${errorColumn}`;
+    const table = `{{.Revision}}\t{{.Created}}\t{{.By}}\t{{.Action}}\t{{.State}}\t{{.Running}}\t{{.Changed}}\t{{.Images}}\t{{.Message}}${errorColumn}`;
     printList(terminal, { titles, table, rows }, values);
     return 0;
   },
 });
+
+/** The images of the changed services come first, because the column may be truncated. */
+function listImages({ Changed, Images = {} }: StackRevisionSummary): readonly string[] {
+  return [...new Set([...Changed.flatMap((name) => Images[name] ?? []), ...Object.values(Images)])];
+}
 
 function describeAction({ Kind, RollbackTo }: StackRevisionSummary): string {
   return Kind === "rollback" ? `rollback to ${RollbackTo}` : Kind;

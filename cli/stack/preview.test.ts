@@ -46,7 +46,7 @@ test.each([
   ["restart service shop_web: networks", { ...shop({ networks: ["back"] }), networks: { back: {} } }],
   ["change service shop_web: ports", shop({ ports: ["81:80"] })],
   ["change service shop_web: replicas 1 → 3", shop({ deploy: { replicas: 3 } })],
-  ["change service shop_web: labels", shop({ deploy: { labels: { a: "b" } } })],
+  ["change service shop_web: labels a", shop({ deploy: { labels: { a: "b" } } })],
   [
     "change service shop_web: placement (tasks move off nodes that no longer match)",
     shop({ deploy: { placement: { constraints: ["node.role==manager"] } } }),

@@ -194,7 +194,9 @@ describe("stack history", () => {
     cluster.callAs({ name: "ann", role: "admin" });
     await deploy(2, "--message fix\u001b[2J\nit");
     const { stdout } = await run("stack history shop");
-    expect(stdout).toMatch(/^REVISION .*\n2 .* ago +ann +deploy +succeeded +(api, web|web, api) +fix.* it\n1 /);
+    expect(stdout).toMatch(
+      /^REVISION .*\n2 .* ago +ann +deploy +succeeded +yes +web, api +web:2, api:2, db:1 +fix.* it\n1 /,
+    );
     expect(stdout).not.toContain("\u001b");
   });
 
@@ -204,13 +206,13 @@ describe("stack history", () => {
 });
 
 describe("stack rollback", () => {
-  test("previews and restores a revision, and names manual changes and data", async () => {
+  test("previews and restores a revision, and names manual changes", async () => {
     for (const version of [1, 2, 3]) await deploy(version);
     await run("service update -d --env-add A=1 shop_api");
     const preview = await run("stack rollback --dry-run --to 1 shop");
     expect(preview.stdout).toContain("restart service shop_web: image web:3 → web:1, configs\n");
     expect(preview.stdout).toContain("keep    service shop_db\n");
-    expect(preview.stderr).toMatch(/cannot undo .*shop_db.*manual change: service shop_api/s);
+    expect(preview.stderr).toMatch(/^warning: .*manual change: service shop_api \(env A\).*\n$/);
     expect(getImages()).toBe("api:3,web:3");
     expect(await run("stack rollback --to 1 shop")).toMatchObject({ exitCode: 0, stderr: preview.stderr });
     expect(getImages()).toBe("api:1,web:1");

@@ -99,7 +99,7 @@ test("prunes a secret only when no route uses it", async () => {
   const { stdout, stderr } = await deploy(`services: {web: {image: shop, deploy: {labels: {${labels}}}}}`, "--prune");
   expect({ removed: stdout.match(/^Removing (secret|config) .*/gm), stderr }).toEqual({
     removed: null,
-    stderr: "",
+    stderr: expect.stringMatching(/^(warning: Removing route .*\n)+$/),
   });
 });
 
@@ -208,9 +208,9 @@ test("resolves the service of forward-auth within the file, in any order, and ke
   });
 });
 
-const createAuthFile = (target: string, name = "sso"): string => `services:
+const createAuthFile = (target: string, name = "sso", host = "sso.test"): string => `services:
   web: { image: shop, x-skein: { http: { host: shop.test, port: 80, tls: off, forward-auth: ${target} } } }
-  ${name}: { image: sso, x-skein: { http: { host: sso.test, path: /auth, port: 80, tls: off } } }
+  ${name}: { image: sso, x-skein: { http: { host: ${host}, path: /auth, port: 80, tls: off } } }
 `;
 const listServices = () => [...cluster.world.state.services()].map(({ spec }) => spec.Name).sort();
 
@@ -235,18 +235,18 @@ test("prunes a renamed authentication service only when no route names it", asyn
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`is the forward-auth service of ${users}.`)]);
     expect(listServices()).toEqual(["shop_sso", "shop_web", "wiki"]);
   }
-  await deploy(createAuthFile("login/auth", "login"));
+  await deploy(createAuthFile("login/auth", "login", "login.test"));
   await run("service", "update", "-d", "--label-add=skein.http.forward-auth=shop_login/auth", "wiki");
   const { exitCode, stdout } = await deploy(createAuthFile("login/auth", "login"), "--prune");
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining("Removing service shop_sso")]);
 });
 
-test("warns if the old name of a renamed service still has the route, unless the manager is older", async () => {
+test("rejects a rename without --prune, because the old service would keep the route", async () => {
   await deploy(createFile("one"));
   const renamed = createFile("one").replace("web:", "site:");
-  const { stderr } = await deploy(renamed);
-  expect(stderr.includes("requests for admin.test/ui instead of shop_site")).toBe(true);
-  expect((await deploy(renamed, "--prune")).stderr).not.toContain("instead of");
+  const stderr = expect.stringMatching(/already in use by service shop_web.*deploy with --prune/);
+  expect([await deploy(renamed), listServices()]).toMatchObject([{ exitCode: 1, stderr }, ["shop_web"]]);
+  expect(await deploy(renamed, "--prune", "--strict")).toMatchObject({ exitCode: 0, stderr: "" });
 });
 
 function deployAndWait(file: string) {
@@ -257,7 +257,7 @@ function deployAndWait(file: string) {
 
 test("starts a renamed authentication service before it switches a route to that service", async () => {
   await deploy(createAuthFile("sso/auth"));
-  const { exitCode, stdout } = await deployAndWait(createAuthFile("login/auth", "login"));
+  const { exitCode, stdout } = await deployAndWait(createAuthFile("login/auth", "login", "login.test"));
   expect([exitCode, stdout.match(/^\w+ing service \w+/gm)]).toEqual([
     0,
     ["Creating service shop_login", "Updating service shop_web"],

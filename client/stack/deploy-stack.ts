@@ -1,7 +1,7 @@
 import { formatStackUrls } from "../compose/convert/route-urls.ts";
 import type { ClientContext } from "../context.ts";
 import { followRevision } from "./follow.ts";
-import { prepareDeployment, printLostSettings } from "./prepare.ts";
+import { prepareDeployment } from "./prepare.ts";
 import type { StackRequest } from "./request.ts";
 import { submitDeployment } from "./submit.ts";
 
@@ -12,10 +12,8 @@ import { submitDeployment } from "./submit.ts";
 export async function deployStack(context: ClientContext, request: StackRequest): Promise<number> {
   const { stack, compose, options } = request;
   const deployment = await prepareDeployment(context, request);
-  if (options.strict === true) await submitDeployment(context, deployment, { isDryRun: true });
-  const response = await submitDeployment(context, deployment, { isDryRun: false });
+  const response = await submitDeployment(context, deployment);
   request.onAccepted?.();
-  printLostSettings(context, deployment);
   const exitCode = await followRevision(
     context,
     { stack, options, isNewStack: deployment.existing.length === 0 },

@@ -1,8 +1,9 @@
 import type { Service } from "../../model/api/responses.ts";
+import { listRemovedSettings } from "../../model/stack/removed-settings.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
-import { listRemovedSettings } from "../compose/convert/removed-settings.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
+import { imageLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { listAdoptedVolumeWarnings } from "./adopted-volumes.ts";
@@ -11,7 +12,7 @@ import { checkExternalNetworks, listNetworkWarnings } from "./networks.ts";
 import { mayShareNetwork } from "./origin.ts";
 import { type Deployment, type FileService, listPrunedKeys, type StackRequest } from "./request.ts";
 import { listStackServices } from "./services.ts";
-import { listSharedVolumeWarnings, listSplitVolumeWarnings, listUnmountedDataWarnings } from "./shared-volumes.ts";
+import { listSharedVolumeWarnings, listSplitVolumeWarnings } from "./shared-volumes.ts";
 import { listRouteHints } from "./traefik.ts";
 import { enforceStrict } from "./warnings.ts";
 
@@ -32,7 +33,7 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
     ...(await listSharedVolumeWarnings(api, deployment)),
     ...(await listAdoptedVolumeWarnings(api, deployment)),
     ...(await listSplitVolumeWarnings(api, deployment)),
-    ...listUnmountedDataWarnings(deployment),
+    ...services.flatMap(describeStaleDigest),
     ...listReservedNameWarnings(deployment),
   ];
   for (const warning of warnings) terminal.warn(`${warning}\n`);
@@ -47,26 +48,29 @@ function toFileService({ stack, compose }: StackRequest, key: string, existing: 
     configs: configs.map(({ source, reference }) => ({ ...reference, ConfigID: "", ConfigName: source })),
   });
   const before = existing.find(({ Spec }) => Spec.Name === spec.Name);
-  return {
-    key,
-    before,
-    spec: before === undefined ? spec : { ...spec, Labels: getLabelsForUpdate(before, spec.Labels) },
-  };
+  if (before === undefined) return { key, before, spec };
+  // An export names the running image with its digest. A new label for the same image would run a job again.
+  const { Image } = spec.TaskTemplate.ContainerSpec;
+  const isRunningImage = Image.includes("@") && Image === before.Spec.TaskTemplate.ContainerSpec.Image;
+  const label = isRunningImage ? before.Spec.Labels[imageLabel] : undefined;
+  const Labels = { ...getLabelsForUpdate(before, spec.Labels), ...(label !== undefined && { [imageLabel]: label }) };
+  return { key, before, spec: { ...spec, Labels } };
 }
 
-/** Names the routes, backups, standby copies and release command that the deploy removes from the service. */
-export function listLostSettings({ before, spec }: FileService): readonly string[] {
-  return listRemovedSettings(before?.Spec.Labels ?? {}, spec.Labels);
-}
-
-export function printLostSettings({ terminal }: ClientContext, { services }: Deployment): void {
-  for (const service of services)
-    for (const setting of listLostSettings(service))
-      terminal.printLine(`Removing ${setting} from service ${service.spec.Name}`);
+/** A user who edits an export may change the tag, and overlook the digest after it. */
+function describeStaleDigest({ key, before, spec }: FileService): readonly string[] {
+  const [name = "", digest] = (spec.Labels[imageLabel] ?? "").split("@");
+  const [oldName = "", oldDigest] = (before?.Spec.TaskTemplate.ContainerSpec.Image ?? "").split("@");
+  const [tag, oldTag] = [name, oldName].map((each) => /:([^:/]+)$/.exec(each)?.[1]);
+  if (digest === undefined || digest !== oldDigest || tag === undefined || oldTag === undefined || tag === oldTag)
+    return [];
+  return [
+    `warning: service ${key} keeps the image ${oldName}, because the digest overrides the new tag: to deploy ${name}, delete @${digest}`,
+  ];
 }
 
 function rejectRemovedSettings(service: FileService): void {
-  const settings = listLostSettings(service);
+  const settings = listRemovedSettings(service.before?.Spec.Labels ?? {}, service.spec.Labels);
   if (settings.length === 0) return;
   throw new CliError(
     `nothing was deployed, because service ${service.spec.Name} would lose its ${settings.join(", ")}, and the file has a misplaced or misspelled x-skein key: ` +

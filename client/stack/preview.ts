@@ -2,17 +2,17 @@ import { getUploadedPath } from "../compose/convert/recorded-labels.ts";
 import type { ClientContext } from "../context.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
 import { fetchStackNetworks, findDifferingKeys } from "./networks.ts";
-import { listLostSettings, prepareDeployment } from "./prepare.ts";
+import { prepareDeployment } from "./prepare.ts";
 import type { StackRequest } from "./request.ts";
-import { submitDeployment } from "./submit.ts";
+import { previewDeployment } from "./submit.ts";
 
 const kindOrder: readonly StackChange["kind"][] = ["service", "network", "secret", "config"];
 
 /** Runs all checks of `deployStack`, and returns the changes that it would make. */
 export async function previewStack(context: ClientContext, request: StackRequest): Promise<readonly StackChange[]> {
   const deployment = await prepareDeployment(context, request);
-  const { stack, plan, services, existing, orphans, pruned } = deployment;
-  const response = await submitDeployment(context, deployment, { isDryRun: true });
+  const { stack, plan, existing, orphans, pruned } = deployment;
+  const response = await previewDeployment(context, deployment);
   const changes = toStackChanges(response.Changes, existing);
   const orphanChanges = orphans
     .filter(({ Spec }) => !changes.some(({ kind, name }) => kind === "service" && name === Spec.Name))
@@ -26,11 +26,7 @@ export async function previewStack(context: ClientContext, request: StackRequest
     );
   const networks = await fetchStackNetworks(context.api, stack);
   const listFileDetails = ({ kind, name, effect }: StackChange): readonly string[] => {
-    if (kind === "service")
-      return services
-        .filter(({ spec }) => spec.Name === name)
-        .flatMap(listLostSettings)
-        .map((setting) => `removes ${setting}`);
+    if (kind === "service") return [];
     if (kind === "network") {
       const [found, requested] = [networks.get(name), plan.networks.find(({ Name }) => Name === name)];
       const differs = found !== undefined && requested !== undefined && findDifferingKeys(found, requested).length > 0;

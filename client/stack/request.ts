@@ -1,5 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
-import type { StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
+import { messageLengthMax, type StackDeployRequest, type StackRollbackRequest } from "../../model/stack/api.ts";
 import type { PinnedImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getObjectName, type NetworkRequest, type StackPlan } from "../compose/convert/stack-plan.ts";
@@ -8,6 +8,7 @@ import { getDependencies } from "../compose/schema/depends-on.ts";
 import { isExternal } from "../compose/schema/parsers.ts";
 import type { ServiceWaitOptions } from "../service/wait.ts";
 import { listDeployLabels, listStackNames } from "./origin.ts";
+import type { Review } from "./review.ts";
 
 /** The options that deploys and rollbacks share. */
 export interface RevisionOptions extends Pick<ServiceWaitOptions, "quiet" | "timeout"> {
@@ -21,7 +22,7 @@ export interface BuiltImage extends PinnedImage {
 }
 
 /** Validated compose files, and the options of their deploy. */
-export interface StackRequest {
+export interface StackRequest extends Review {
   readonly stack: string;
   readonly compose: Compose;
   readonly plan: StackPlan;
@@ -73,14 +74,15 @@ export function toDeployBody(deployment: Deployment): DeployBody {
       isExternal(object ?? {}) ? [getObjectName(stack, key, object)] : [],
     );
   const StackNames = listStackNames(compose, listPrunedKeys(deployment));
-  const untagged = [...(deployment.builtImages?.values() ?? [])].filter(({ isTagDeferred }) => isTagDeferred);
+  const built = new Map([...(deployment.builtImages?.values() ?? [])].map((image) => [image.reference, image]));
   return {
     ...toRevisionFields(options),
     Services: services.map(({ key, spec, auth }) => ({
       Spec: spec,
       DependsOn: listDependencyNames(deployment, key),
       DeployLabels: listDeployLabels(compose, key),
-      ...(untagged.some(({ reference }) => reference === spec.TaskTemplate.ContainerSpec.Image) && { TagImage: true }),
+      ...(built.has(spec.TaskTemplate.ContainerSpec.Image) && { Built: true }),
+      ...(built.get(spec.TaskTemplate.ContainerSpec.Image)?.isTagDeferred === true && { TagImage: true }),
       ...(auth !== undefined && { RegistryAuth: auth }),
     })),
     Networks: plan.networks,
@@ -103,9 +105,15 @@ export function toRevisionFields({
   timeout,
 }: RevisionOptions): Pick<StackRollbackRequest, "Message" | "TimeoutMs"> {
   return {
-    ...(message !== undefined && message !== "" && { Message: message }),
+    ...(message !== undefined && message !== "" && { Message: truncateMessage(message) }),
     ...(timeout !== undefined && { TimeoutMs: Math.ceil(timeout / 1e6) }),
   };
+}
+
+/** A pipeline often passes a whole commit message, whose length must not fail the deploy. */
+function truncateMessage(message: string): string {
+  if (message.length <= messageLengthMax) return message;
+  return `${message.slice(0, messageLengthMax - 1).replace(/[\ud800-\udbff]$/, "")}…`;
 }
 
 function listDependencyNames({ stack, compose }: StackRequest, key: string): readonly string[] {

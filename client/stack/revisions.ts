@@ -11,6 +11,11 @@ export function listRevisions(api: Api, stack: string): Promise<readonly StackRe
   return api.get(`${getStackPath(stack)}/revisions`);
 }
 
+/** A rollback or an import shows the message of its deploy first, because that message says which version runs. */
+export function describeMessage({ Message, Origin }: StackRevisionSummary): string {
+  return Origin?.Message && Message ? `${Origin.Message} (${Message})` : (Origin?.Message ?? Message ?? "");
+}
+
 /** Requests a new revision, or its dry run. */
 export async function postRevision(
   { api, terminal, signal }: ClientContext,

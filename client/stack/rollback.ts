@@ -1,42 +1,50 @@
-import type { StackDeployResponse, StackRollbackRequest } from "../../model/stack/api.ts";
-import type { Api } from "../api/api.ts";
+import type { StackRollbackRequest } from "../../model/stack/api.ts";
 import type { ClientContext } from "../context.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
 import { followRevision } from "./follow.ts";
 import { type RevisionOptions, toRevisionFields } from "./request.ts";
-import { getStackPath, postRevision } from "./revisions.ts";
+import { previewReviewed, type Review, type Submission, submitReviewed } from "./review.ts";
+import { postRevision } from "./revisions.ts";
 import { listStackServices } from "./services.ts";
-import { printWarnings } from "./warnings.ts";
 
-interface RollbackTarget {
+interface RollbackRequest extends Review {
   readonly stack: string;
   /** By default, the managers choose the revision. */
   readonly to?: number | undefined;
+  readonly options: RevisionOptions & Review["options"];
 }
 
 export interface RollbackPreview {
   /** The revision that the rollback would restore. */
   readonly to: number | undefined;
   readonly changes: readonly StackChange[];
-  /** These include the effects that the rollback cannot undo, and the manual changes that it would overwrite. */
-  readonly warnings: readonly string[];
 }
 
 /** Restores a revision, watches the managers apply it, and returns the exit code. */
-export async function rollbackStack(
-  context: ClientContext,
-  { stack, to, options }: RollbackTarget & { readonly options: RevisionOptions },
-): Promise<number> {
-  const body: StackRollbackRequest = { ...toRevisionFields(options), ...(to !== undefined && { To: to }) };
-  const response = await postRevision(context, stack, "rollback", body);
-  printWarnings(context.terminal, response.Warnings);
-  return followRevision(context, { stack, options }, response);
+export async function rollbackStack(context: ClientContext, request: RollbackRequest): Promise<number> {
+  return followRevision(context, request, await submitReviewed(context, request, createSender(context, request)));
 }
 
-export async function previewRollback(api: Api, { stack, to }: RollbackTarget): Promise<RollbackPreview> {
-  const body: StackRollbackRequest = { DryRun: true, ...(to !== undefined && { To: to }) };
-  const { RollbackTo, Changes, Warnings } = await api.post<StackDeployResponse>(`${getStackPath(stack)}/rollback`, {
-    body,
-  });
-  return { to: RollbackTo, changes: toStackChanges(Changes, await listStackServices(api, stack)), warnings: Warnings };
+/** Prints the warnings of the rollback, and returns the changes that it would make. */
+export async function previewRollback(context: ClientContext, request: RollbackRequest): Promise<RollbackPreview> {
+  const { RollbackTo, Changes } = await previewReviewed(context, request, createSender(context, request));
+  return { to: RollbackTo, changes: toStackChanges(Changes, await listStackServices(context.api, request.stack)) };
+}
+
+/** After a dry run, the rollback keeps the target that was reviewed, even if a colleague has rolled back in between. */
+function createSender(
+  context: ClientContext,
+  { stack, to, options }: RollbackRequest,
+): (isDryRun: boolean) => Promise<Submission> {
+  let target = to;
+  return async (DryRun) => {
+    const body: StackRollbackRequest = {
+      ...toRevisionFields(options),
+      DryRun,
+      ...(target !== undefined && { To: target }),
+    };
+    const response = await postRevision(context, stack, "rollback", body);
+    target ??= response.RollbackTo;
+    return { response };
+  };
 }

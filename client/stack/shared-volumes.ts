@@ -47,24 +47,6 @@ export async function listSharedVolumeWarnings(api: Api, deployment: Deployment)
   });
 }
 
-/** Warns if a service leaves its data behind. The managers report a volume that an empty volume replaces. */
-export function listUnmountedDataWarnings({ services }: Deployment): readonly string[] {
-  const kept = new Set(services.flatMap(({ spec }) => listMounts(spec)).map(({ Source }) => Source));
-  const sources = services.flatMap(({ before, spec }) =>
-    listMounts(before?.Spec).flatMap(({ Type, Source, Target, ReadOnly }) => {
-      const next = listMounts(spec).find((mount) => mount.Target === Target);
-      const getsVolume = next?.Type === "volume" && Boolean(next.Source);
-      const isLeft = Type === "volume" ? !getsVolume : getsVolume;
-      return Source && isLeft && ReadOnly !== true && !kept.has(Source) ? [Source] : [];
-    }),
-  );
-  return [...new Set(sources)].map((source) =>
-    escapeLine(
-      `warning: the stack no longer mounts ${source}, whose data is neither copied nor deleted: to keep using that data, restore the mount`,
-    ),
-  );
-}
-
 /**
  * Warns if services begin to share a volume, but their tasks can spread over several nodes. Volume affinity keeps only
  * single replicas together, and ignores a volume in memory.

@@ -5,30 +5,27 @@ import { describeUnresolvedImages } from "../compose/convert/unresolved-images.t
 import type { ClientContext } from "../context.ts";
 import { rejectTakenNetwork } from "./networks.ts";
 import { type DeployBody, type Deployment, toDeployBody } from "./request.ts";
+import { previewReviewed, type Submission, submitReviewed } from "./review.ts";
 import { getStackPath, postRevision } from "./revisions.ts";
-import { enforceStrict, printWarnings } from "./warnings.ts";
 
 /** Stays below the API's limit for a request body. */
 const maxPartBytes = 8 * 1024 * 1024;
 const maxUploads = 3;
 
-/** Sends the deploy or its dry run, and prints the managers' warnings. */
-export async function submitDeployment(
-  context: ClientContext,
-  deployment: Deployment,
-  { isDryRun }: { readonly isDryRun: boolean },
-): Promise<StackDeployResponse> {
-  const { stack, options } = deployment;
-  const body = { ...toDeployBody(deployment), DryRun: isDryRun };
-  const response = await upload(context, stack, body).catch((error: unknown) =>
-    explainRejection(context, deployment, error),
+/** Sends the deploy, and prints the managers' warnings. */
+export function submitDeployment(context: ClientContext, deployment: Deployment): Promise<StackDeployResponse> {
+  return submitReviewed(context, deployment, (isDryRun) => send(context, deployment, isDryRun));
+}
+
+export function previewDeployment(context: ClientContext, deployment: Deployment): Promise<StackDeployResponse> {
+  return previewReviewed(context, deployment, (isDryRun) => send(context, deployment, isDryRun));
+}
+
+async function send(context: ClientContext, deployment: Deployment, DryRun: boolean): Promise<Submission> {
+  const response = await upload(context, deployment.stack, { ...toDeployBody(deployment), DryRun }).catch(
+    (error: unknown) => explainRejection(context, deployment, error),
   );
-  printWarnings(context.terminal, [
-    ...describeUnresolvedImages(deployment.services, response.Changes),
-    ...response.Warnings,
-  ]);
-  if (isDryRun) enforceStrict(options, response.Warnings.length);
-  return response;
+  return { response, remarks: describeUnresolvedImages(deployment.services, response.Changes) };
 }
 
 /** The managers reject a mode change with Docker's message. `diffService` throws an error with the modes and the fix. */

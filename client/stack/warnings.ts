@@ -2,9 +2,11 @@ import { CliError } from "../error.ts";
 import type { Terminal } from "../terminal.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 
-/** Prints warnings from the managers. */
-export function printWarnings(terminal: Terminal, warnings: readonly string[]): void {
-  for (const warning of warnings) terminal.warn(`${indentContinuationLines(warning)}\n`);
+/** Prints warnings from the managers. `notes` has the warnings that --strict accepts. */
+export function printWarnings(terminal: Terminal, warnings: readonly string[], notes: readonly string[] = []): void {
+  const noteSet = new Set(notes);
+  for (const warning of warnings)
+    terminal.warn(`${noteSet.has(warning) ? "note" : "warning"}: ${indentContinuationLines(warning)}\n`);
 }
 
 /** Implements --strict. The caller has printed the warnings. */
@@ -12,6 +14,6 @@ export function enforceStrict({ strict }: { readonly strict?: boolean | undefine
   if (strict !== true || warningCount === 0) return;
   const warnings = warningCount === 1 ? "the warning" : `the ${warningCount} warnings`;
   throw new CliError(
-    `nothing was deployed, because --strict is set: fix ${warnings} above, or deploy without --strict`,
+    `nothing was deployed, because --strict is set: fix ${warnings} above, or run the command without --strict`,
   );
 }

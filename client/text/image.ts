@@ -13,6 +13,11 @@ export function withoutDigest(image: string): string {
   return digest !== undefined && hasTag(name) ? toFamiliarName(name) : toFamiliarName(image);
 }
 
+/** Cuts each image digest in the text to twelve digits, like an image ID. */
+export function shortenDigests(text: string): string {
+  return text.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+/g, "$1");
+}
+
 /** Returns the registry key under which the image's credentials are stored. */
 export function getRegistry(image: string): string {
   const [first = "", ...rest] = image.split("/");

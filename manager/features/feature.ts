@@ -20,6 +20,7 @@ import type { Controller, LeaderPort } from "../io/controller/controller.ts";
 import type { ManagerMonitor, MonitorPort } from "../io/monitor.ts";
 import type { OutageHooks } from "../plan/outage.ts";
 import type { Draft } from "../store/draft.ts";
+import type { IndexedView } from "../store/reads.ts";
 
 /**
  * The part of a feature that every node loads, because every node serves the API. Keep its imports small. Each feature
@@ -102,6 +103,8 @@ export interface ServiceCheck {
   readonly isDeploy?: boolean;
   /** Whether a user has requested a rollback to the spec. */
   readonly isRollback?: boolean;
+  /** The state before a stack revision. If set, the draft has the final specs of the stack's other services. */
+  readonly beforeRevision?: IndexedView;
 }
 
 /** An event that each webhook receives once. Unlike a problem, it is never resolved. */

@@ -142,7 +142,7 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
   const known = before === undefined ? [] : describe(before);
   return [...new Set(describe(spec))]
     .filter((warning) => !known.includes(warning))
-    .concat(describeAddedReplicas(view, spec, before), describeRenamedVolumes(view, spec, before));
+    .concat(describeAddedReplicas(view, spec, before));
 }
 
 /** Returns the warnings for the start of a stopped service, whose database another service may have taken over. */
@@ -152,7 +152,10 @@ export function getStartWarnings(view: View, spec: ServiceSpec): readonly string
     : [];
 }
 
-function describeRenamedVolumes(view: View, spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
+/** For the update of a single service. A stack revision reports every switch of data. */
+export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: Service | undefined): readonly string[] {
+  if (switchLabel in spec.Labels) return [];
+  const before = service && getRequestedService(service).spec;
   const hasData = (source = ""): boolean =>
     [...view.volumesNamed(source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, "1"))].some(mayHoldLocalData);
   return listWrittenMounts(spec).flatMap(({ Source, Target }) => {

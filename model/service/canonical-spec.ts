@@ -28,6 +28,19 @@ export function keepEquivalentContainerSettings(before: ServiceSpec, after: Serv
   return !isUnpinned && producesSameTasks(kept, after) ? kept : after;
 }
 
+/** Returns the fields of the container, the task and the service, except `Mode` and the service's labels, as comparable text. */
+export function toCanonicalFields(spec: ServiceSpec): ReadonlyMap<string, string> {
+  const { ContainerSpec, endpoint, ...task } = normalizeTaskFields(spec, spec);
+  const fields = {
+    ...ContainerSpec,
+    ...task,
+    EndpointSpec: endpoint,
+    UpdateConfig: normalizeUpdateConfig(spec.UpdateConfig),
+    RollbackConfig: normalizeUpdateConfig(spec.RollbackConfig),
+  };
+  return new Map(Object.entries(sortKeys(fields) ?? {}).map(([name, value]) => [name, JSON.stringify(value)]));
+}
+
 /** Returns whether `image` is the same reference as `pinned`, but without the digest. */
 export function isUnpinnedFormOf(image: string, pinned: string): boolean {
   const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
@@ -48,7 +61,12 @@ function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConf
   };
 }
 
-function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): unknown {
+interface TaskFields {
+  readonly ContainerSpec: object;
+  readonly [field: string]: unknown;
+}
+
+function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): TaskFields {
   const { Ports, Mode = "vip" } = spec.EndpointSpec ?? {};
   const networks = [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])];
   return {
@@ -59,7 +77,7 @@ function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): unknown {
   };
 }
 
-function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
+function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): TaskFields {
   const { Image } = stored.ContainerSpec;
   // A client that cannot reach the registry sends the image name without a digest. Treat that name as unchanged, so
   // that the image stays pinned to its digest.

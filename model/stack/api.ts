@@ -1,3 +1,4 @@
+import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
@@ -9,6 +10,7 @@ import type { ServiceSpec } from "../service/spec.ts";
  *   POST /rollback             StackRollbackRequest -> StackDeployResponse
  *   GET  /revisions                                 -> StackRevisionSummary[], oldest first
  *   GET  /revisions/{number}                        -> StackRevisionDetails
+ *   GET  /revisions/{number}/specs                  -> StackRevisionSpecs
  */
 
 /** The type parameters are the bodies of `POST /services/create` and `POST /networks/create`. */
@@ -31,7 +33,11 @@ export interface StackServiceRequest<Spec = unknown> {
   readonly DeployLabels?: readonly string[];
   /** If the deploy is accepted, points the stack's tag at the pushed image, which the spec names as NAME:TAG@DIGEST. */
   readonly TagImage?: boolean;
+  /** Set if the client has built the image. A dry run then assumes that the image is pushed. */
+  readonly Built?: boolean;
 }
+
+export const messageLengthMax = 1_000;
 
 interface StackOptions {
   readonly Message?: string;
@@ -75,8 +81,11 @@ export interface StackDeployResponse {
   /** The unfinished revision that this request replaces. */
   readonly Supersedes?: number;
   readonly Changes: readonly StackObjectChange[];
-  /** For a rollback, these also name the effects that it cannot undo, and the manual changes that it overwrites. */
   readonly Warnings: readonly string[];
+  /** The entries of `Warnings` that only state the limits of a rollback. They are no reason to refuse it. */
+  readonly Notes?: readonly string[];
+  /** The entries of `Warnings` that a user should confirm, such as a switch to another volume. */
+  readonly Confirmations?: readonly string[];
 }
 
 export interface StackObjectChange {
@@ -112,7 +121,7 @@ export interface StackRevisionSummary {
   readonly By?: string;
   readonly Message?: string;
   readonly Atomic: boolean;
-  /** The names of the services that the revision creates, changes or removes. */
+  /** The names of the services that the revision creates, changes or removes. After its end, only those that it reached. */
   readonly Changed: readonly string[];
   readonly Error?: string;
   readonly RollbackTo?: number;
@@ -121,6 +130,12 @@ export interface StackRevisionSummary {
   readonly RolledBackBy?: number;
   /** Whether a rollback without `To` restores this revision. Any revision that has succeeded is valid for `To`. */
   readonly IsRollbackTarget: boolean;
+  /** For a rollback or an import, the deploy that its specs are based on. */
+  readonly Origin?: { readonly Number: number; readonly Message?: string };
+  /** The services that run this revision now, apart from manual changes. Absent before 0.4, like `Images`. */
+  readonly Running?: readonly string[];
+  /** By service name. */
+  readonly Images?: Readonly<Record<string, string>>;
 }
 
 export interface StackRevisionDetails extends StackRevisionSummary {
@@ -133,8 +148,16 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly Steps: readonly { readonly Kind: "write" | "reserve" | "stop" | "remove"; readonly Name: string }[];
   /** The networks, secrets and configs that were removed when the revision ended. */
   readonly Removed: readonly Pick<StackObjectChange, "Kind" | "Name">[];
+  /** The warnings in the response to the request. */
+  readonly InitialWarnings?: readonly string[];
   /** The warnings that arose after the response to the request. */
   readonly Warnings: readonly string[];
+}
+
+/** The state that a rollback to the revision restores. The specs refer to networks by name. */
+export interface StackRevisionSpecs {
+  readonly Services: readonly { readonly Spec: ServiceSpec; readonly DependsOn: readonly string[] }[];
+  readonly Networks: readonly NetworkSpec[];
 }
 
 export interface StackFailure {

@@ -25,7 +25,7 @@ export function requireUnusedForAuth({ stack, specs, pruned }: Pruning, current:
     if (users.length === 0) continue;
     throw precondition(
       `failed to prune service ${name}: it is the forward-auth service of ${users.map(({ Name }) => Name).join(", ")}. ` +
-        "Deploy without --prune, change forward-auth of those services, and then deploy with --prune",
+        "Deploy without --prune and with another host for its successor, change forward-auth of those services, and then deploy with --prune",
     );
   }
 }

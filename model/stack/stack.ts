@@ -39,6 +39,8 @@ export interface StackRevision {
   readonly error?: string;
   readonly failure?: StackFailure;
   readonly rollbackTo?: number;
+  /** For a rollback or an import, the deploy that its specs are based on. The history keeps that deploy. */
+  readonly origin?: number;
   readonly supersededBy?: number;
   readonly rolledBackBy?: number;
   /** The idempotency keys of the requests that this revision serves. */

@@ -53,7 +53,8 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
     ] as const;
   });
   return {
-    image: withTag(requestedImage) === cut(Image, "@").key ? requestedImage : Image,
+    // The digest stays, because the tag may name another image by now, for example after a rollback.
+    image: withTag(requestedImage) === Image ? requestedImage : Image,
     platform: exportPlatform(Placement, Image, file),
     ports: EndpointSpec?.Ports?.map((port) => exportPort(port, file)),
     networks: networks.every(([, settings]) => isSame(settings, {}))

@@ -1,6 +1,9 @@
 import { stringify } from "yaml";
+import { omit } from "../../../base/collections.ts";
 import type { Network } from "../../../model/api/responses.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
+import { dependsOnLabel } from "../../../model/labels/stack.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { compareStrings } from "../../text/strings.ts";
@@ -9,14 +12,22 @@ import { isMapping } from "../tree.ts";
 import { escapeDollars } from "./serialize.ts";
 import { type Declarations, exportService, withoutStackLabels } from "./service.ts";
 
+/** A stored revision has only the specs of its networks. */
+type ExportedNetwork = Network | NetworkSpec;
+
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
 /**
  * Exports services as a compose file. Deploying that file under the same stack name normally changes nothing. However,
  * settings that have no compose key cannot be exported. A comment at the top of the file lists those settings. Secrets
- * and configs are declared as external, so the file does not include their contents.
+ * and configs are declared as external, so the file does not include their contents. `dependencies` maps each
+ * service's name to its `depends_on`. Without it, the start order remains a label, as suits a part of a stack.
  */
-export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
+export function exportCompose(
+  specs: readonly ServiceSpec[],
+  networks: readonly ExportedNetwork[],
+  dependencies?: ReadonlyMap<string, readonly string[]>,
+): string {
   const stack = specs[0]?.Labels[namespaceLabel];
   const file = new TopLevelDeclarations(stack, networks);
   const comments: string[] = [];
@@ -25,7 +36,12 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
     .toSorted((left, right) => compareStrings(left.Name, right.Name))
     .map((spec) => {
       const key = file.shortName(spec.Name);
-      const service = exportService(spec, key, file);
+      const names = dependencies?.get(spec.Name);
+      const Labels = names === undefined ? spec.Labels : omit(spec.Labels, [dependsOnLabel]);
+      const service = {
+        ...exportService({ ...spec, Labels }, key, file),
+        depends_on: names?.map((name) => file.shortName(name)),
+      };
       const omitted = [...new Set(file.omitted.splice(0))].join(", ");
       if (omitted !== "")
         comments.push(`# These settings of ${key} cannot be expressed in a compose file: ${omitted}.\n`);
@@ -40,10 +56,10 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
 class TopLevelDeclarations implements Declarations {
   readonly omitted: string[] = [];
   readonly #stack: string | undefined;
-  readonly #networks: readonly Network[];
+  readonly #networks: readonly ExportedNetwork[];
   readonly #objects: { section: Section; name: string; key: string; value: object | null }[] = [];
 
-  constructor(stack: string | undefined, networks: readonly Network[]) {
+  constructor(stack: string | undefined, networks: readonly ExportedNetwork[]) {
     this.#stack = stack;
     this.#networks = networks;
   }
@@ -67,7 +83,9 @@ class TopLevelDeclarations implements Declarations {
   }
 
   network(target: string): string {
-    const found = this.#networks.find(({ Id }) => Id === target);
+    const found = this.#networks.find(
+      (network) => network.Name === target || ("Id" in network && network.Id === target),
+    );
     const belongsToStack = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
     return this.declare("networks", found?.Name ?? target, belongsToStack ? exportNetworkSettings(found) : undefined);
   }
@@ -89,9 +107,9 @@ class TopLevelDeclarations implements Declarations {
  * Returns a network's compose settings, or undefined if a compose file cannot create the network. Omits overlay subnets
  * and VXLAN IDs, because the managers usually assign them and a copy of the stack could not reuse them.
  */
-function exportNetworkSettings(network: Network): object | undefined {
+function exportNetworkSettings(network: ExportedNetwork): object | undefined {
   const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;
-  if (Driver === "bridge" || ConfigFrom.Network !== "") return undefined;
+  if (Driver === "bridge" || ConfigFrom?.Network) return undefined;
   const config = IPAM.Config.map((pool) => ({
     subnet: pool.Subnet,
     gateway: pool.Gateway,

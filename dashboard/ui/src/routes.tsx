@@ -21,6 +21,9 @@ const RoutesPage = lazy(async () => ({ default: (await import("./pages/routes.ts
 const ServicePage = lazy(async () => ({ default: (await import("./pages/service.tsx")).ServicePage }));
 const ServicesPage = lazy(async () => ({ default: (await import("./pages/services.tsx")).ServicesPage }));
 const StackPage = lazy(async () => ({ default: (await import("./pages/stack.tsx")).StackPage }));
+const StackRevisionPage = lazy(async () => ({
+  default: (await import("./pages/stack-revision.tsx")).StackRevisionPage,
+}));
 const StacksPage = lazy(async () => ({ default: (await import("./pages/stacks.tsx")).StacksPage }));
 const TaskPage = lazy(async () => ({ default: (await import("./pages/task.tsx")).TaskPage }));
 const VolumePage = lazy(async () => ({ default: (await import("./pages/volume.tsx")).VolumePage }));
@@ -40,6 +43,9 @@ export function Routes(): ReactNode {
         {({ tab }) => <ObjectResolver kind="service" render={(id) => <ServicePage id={id} tab={tab ?? "summary"} />} />}
       </Route>
       <Route path="/stacks">{() => <StacksPage />}</Route>
+      <Route path="/stacks/:name/history/:number">
+        {({ number }) => <StackRevisionPage stack={getNameFromUrl()} number={Number(number)} />}
+      </Route>
       <Route path="/stacks/:name/:tab?">{({ tab }) => <StackPage name={getNameFromUrl()} tab={tab ?? "map"} />}</Route>
       <Route path="/deploy">{() => <DeployPage />}</Route>
       <Route path="/routes">{() => <RoutesPage />}</Route>

@@ -220,6 +220,9 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await user.press("Roll back to this revision");
   await page.getByRole("list", { name: "Plan" }).waitFor();
   await tour.showDialog("stack-rollback");
+  await page.getByRole("link", { name: "Revision 2" }).click();
+  await page.getByRole("region", { name: "Changes" }).getByRole("list").waitFor();
+  await tour.show("stack-revision");
 }
 
 /** A canary update that awaits promotion, a rolling update, an automatic rollback and a paused update. */

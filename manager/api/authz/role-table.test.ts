@@ -32,7 +32,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
     GET /skein/v1/images
-    GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}
+    GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}  GET /skein/v1/stacks/{}/revisions/{}/specs
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/inspect   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log

@@ -50,7 +50,7 @@ export function withoutContent<Row extends Secret | Config>(row: Row): Row {
   return { ...row, spec: { ...spec, ...(Driver !== undefined && { Driver: redactDriver(Driver) }) } };
 }
 
-const redactSpec = memoize(
+export const redactSpec = memoize(
   (spec: ServiceSpec): ServiceSpec => ({ ...spec, TaskTemplate: redactTaskSpec(spec.TaskTemplate) }),
 );
 

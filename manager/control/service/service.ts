@@ -150,11 +150,12 @@ function replaceSpec(
   const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
   const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
+  const isDeploy = isFromComposeFile(draft, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
     tolerateInvalidSpec(() => keepFinishedTasks(service.spec, resolved), resolved),
     service,
+    isDeploy,
   );
-  const isDeploy = isFromComposeFile(draft, command.spec);
   const warnings = checkWithFeatures(draft, requested, { service, context, isDeploy });
   const requestedAuth = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = requestedAuth ?? selectRegistryAuth(service, command.registryAuthFrom);
@@ -268,7 +269,9 @@ export function validateAndResolveSpec(
 
 /** Lets each feature check a spec that `validateAndResolveSpec` returned. Throws, or returns warnings. */
 export function checkWithFeatures(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
-  return check.context.features.flatMap(({ checkService }) => checkService?.(draft, spec, check) ?? []);
+  const warnings = check.context.features.flatMap(({ checkService }) => checkService?.(draft, spec, check) ?? []);
+  // A step of a stack revision can fail, but the revision warns only about its final state.
+  return check.context.execute !== undefined && check.beforeRevision === undefined ? [] : warnings;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
-import { getWriterWarnings } from "../../volume/writers.ts";
+import { describeRenamedVolumes, getWriterWarnings } from "../../volume/writers.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { copyCommands } from "./copies/commands.ts";
@@ -8,7 +8,10 @@ import { authorizeMoveData } from "./move-channel.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: { ...commands, ...copyCommands },
-  checkService: (draft, spec, { service }) => getWriterWarnings(draft, spec, service),
+  checkService: (draft, spec, { service, beforeRevision }) => [
+    ...getWriterWarnings(draft, spec, service),
+    ...(beforeRevision === undefined ? describeRenamedVolumes(draft, spec, service) : []),
+  ],
   createControllers: (port) => [createMoveController(port)],
   channels: { [moveDataChannel]: authorizeMoveData },
 };

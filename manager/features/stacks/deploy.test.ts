@@ -303,11 +303,11 @@ describe("check", () => {
   });
 
   test("returns the warnings of later steps for a dry run and for a deploy", async () => {
-    const file = { api: route, web: `after=api ${route}` };
+    const file = { api: `${route} skein.http.allow=10.0.0.0/8`, web: `after=api ${route} skein.http.path=/open` };
     const { index } = cluster.world.state;
     const { Warnings } = await cluster.admin.deploy(file, { DryRun: true });
     expect(cluster.world.state.index).toBe(index);
-    expect(Warnings.join()).toContain("is also routed to");
+    expect(Warnings.join()).toContain("a.test/open is not protected");
     expect((await cluster.admin.deploy(file)).Warnings).toEqual(Warnings);
   });
 
@@ -332,7 +332,7 @@ describe("check", () => {
     await cluster.deploy({ web: `${route} skein.http.compress=true` });
     cluster.updateService("web", "skein.http.maintenance=true");
     const { Warnings } = await cluster.admin.deploy({ web: route }, { DryRun: true });
-    expect(Warnings).toEqual([expect.stringContaining("manually added label skein.http.maintenance")]);
+    expect(Warnings).toEqual([expect.stringContaining("shop_web (label skein.http.maintenance)")]);
   });
 
   test("hides a stack from the users of other stacks", async () => {

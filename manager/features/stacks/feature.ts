@@ -6,11 +6,15 @@ import { findFailureNotices } from "./notices.ts";
 export const stacks: Feature = {
   loadManager: () => import("./manager.ts"),
   findNotices: findFailureNotices,
-  createRoutes: () => [createRoute("revisions", "listRevisions"), createRoute("revisions/:number", "inspectRevision")],
+  createRoutes: () => [
+    createRoute("revisions", "listRevisions"),
+    createRoute("revisions/:number", "inspectRevision"),
+    createRoute("revisions/:number/specs", "listSpecs"),
+  ],
 };
 
 /** Loads the handler on first use, because a worker never runs it. */
-function createRoute(path: string, handler: "listRevisions" | "inspectRevision"): ClusterRoute {
+function createRoute(path: string, handler: "listRevisions" | "inspectRevision" | "listSpecs"): ClusterRoute {
   return {
     method: "GET",
     path: `/skein/v1/stacks/:id/${path}`,

@@ -64,6 +64,15 @@ export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefine
   return deploys.at(-2)?.revision.rolledBackBy === last.revision.number ? last : findPreviousVersion(deploys);
 }
 
+/** Returns the deploy that a revision's specs are based on, which is the revision itself for a deploy. */
+export function findOrigin(deploy: Deploy, deploys: readonly Deploy[]): Deploy | undefined {
+  const { kind, origin, rollbackTo } = deploy.revision;
+  if (kind === "deploy") return deploy;
+  // Versions before 0.4 stored no origin.
+  const earlier = deploys.find(({ revision }) => revision.number === (origin ?? rollbackTo));
+  return earlier && findOrigin(earlier, deploys);
+}
+
 export function hasSameSpecs(left: readonly PlannedService[], right: readonly PlannedService[]): boolean {
   const ids = new Set(left.map(({ specId }) => specId));
   return left.length === right.length && right.every(({ specId }) => ids.has(specId));

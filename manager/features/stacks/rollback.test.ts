@@ -33,9 +33,7 @@ test("restarts only the services that differ, runs no release command, and names
   cluster.updateService("web", "replicas=2");
   const db = cluster.runningTasks.find(({ serviceName }) => serviceName === "shop_db");
   const { Warnings } = await cluster.admin.rollBack({ DryRun: true });
-  expect(Warnings.join("\n")).toMatch(
-    /release command of shop_web\n.*volumes of shop_db\n.*shop_web \(replicas 1 → 2\)/,
-  );
+  expect(Warnings.join("\n")).toMatch(/^.*shop_web \(replicas 2 → 1\).*\n.*release command of shop_web$/);
   expect(await rollBack()).toMatchObject({ Revision: 3, RollbackTo: 1, Warnings });
   expect([cluster.runningImages, cluster.commands]).toEqual([
     ["db:1", "web:1"],

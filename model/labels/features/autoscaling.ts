@@ -33,6 +33,8 @@ export interface ScaleState {
    * same compose file, has no effect.
    */
   readonly asked: number;
+  /** The count in the compose file, if a user has requested another count since the last deploy. */
+  readonly inFile?: number;
   /** The time and reason of the autoscaler's last change. */
   readonly chosen?: { readonly at: Instant; readonly reason: string };
 }
@@ -67,11 +69,12 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
 /**
  * Returns the requested spec with the replica count that takes effect. `service` is the service being updated. An
  * autoscaled service keeps its current count if the request omits the count, or if the requested count equals either
- * the current count or the previously requested count.
+ * the current count or the previously requested count. For a deploy, that is the count in the previous file.
  */
 export function applyRequestedReplicas(
   spec: ServiceSpec,
   service?: Service,
+  isDeploy = false,
 ): Pick<ConfiguredService, "spec" | "scale"> {
   const range = parseAutoscale(spec);
   const mode = getMode(spec.Mode);
@@ -82,12 +85,19 @@ export function applyRequestedReplicas(
   // Ignore `scale` if autoscaling is off, because the value may be left over from an earlier period of autoscaling.
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
   const requestedReplicas = spec.Mode.Replicated?.Replicas;
+  const inFile = scale?.inFile ?? scale?.asked;
+  const previousReplicas = isDeploy ? inFile : scale?.asked;
   const keepsCurrentReplicas =
     currentReplicas !== undefined &&
-    (requestedReplicas === undefined || requestedReplicas === scale?.asked || requestedReplicas === currentReplicas);
+    (requestedReplicas === undefined ||
+      requestedReplicas === previousReplicas ||
+      requestedReplicas === currentReplicas);
   return {
     spec: withReplicas(spec, clampUnlessZero(keepsCurrentReplicas ? currentReplicas : mode.replicas, range)),
-    scale: keepsCurrentReplicas && scale !== undefined ? scale : { asked: mode.replicas },
+    scale:
+      keepsCurrentReplicas && scale !== undefined
+        ? scale
+        : { asked: mode.replicas, ...(!isDeploy && inFile !== undefined && { inFile }) },
   };
 }
 

@@ -127,7 +127,7 @@ test("names a removed release command, but rejects its removal when the file has
   writeFileSync(`${cluster.directory}/compose.yml`, "services: { web: { image: busybox } }");
   const line = `stack deploy --detach --resolve-image never -c compose.yml ${stack}`;
   expect((await run("skein", `${line} --dry-run`)).stdout).toContain("removes release command");
-  expect((await run("skein", line)).stdout).toContain(`Removing release command from service ${stack}_web`);
+  expect((await run("skein", line)).stderr).toContain(`Removing release command from service ${stack}_web`);
 });
 
 test("warns that the name of a pruned service stays reserved on a shared network", async () => {

@@ -1,14 +1,16 @@
-import { type ReactNode, useMemo } from "react";
+import { type ReactNode, useEffect, useState } from "react";
+import { getErrorMessage } from "../../../../base/error.ts";
+import type { Api } from "../../../../client/api/api.ts";
 import { exportCompose } from "../../../../client/compose/export/stack.ts";
+import { exportRunningStack } from "../../../../client/stack/export.ts";
+import { fetchReferencedNetworks } from "../../../../client/stack/networks.ts";
 import type { Service } from "../../../../model/api/responses.ts";
 import { CommandLine, CopyButton, LoadingOrError } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
 import { useEditStack } from "../components/stack/use-edit-stack.ts";
 import { RequestErrors } from "../components/volume/shared.tsx";
-import { withFilters } from "../data/api.ts";
 import { useRole } from "../data/navigation.ts";
-import { useFetch } from "../data/use-fetch.ts";
-import { useNetworks } from "./networks.ts";
+import { createBrowserContext } from "./context.ts";
 
 interface ComposeTextProps {
   /** Empty for a service that is not part of a stack. */
@@ -20,21 +22,17 @@ interface ComposeTextProps {
 
 /** Shows running services as a compose file. */
 export function ComposeText({ stack, service, version }: ComposeTextProps): ReactNode {
-  const filters = service === undefined ? { label: `com.docker.stack.namespace=${stack}` } : { id: service };
-  const { data, error } = useFetch<readonly Service[]>(withFilters("/services", filters), version);
-  return data === undefined ? <LoadingOrError error={error} /> : <ExportedCompose stack={stack} services={data} />;
-}
-
-function ExportedCompose({
-  stack,
-  services,
-}: {
-  readonly stack: string;
-  readonly services: readonly Service[];
-}): ReactNode {
-  const specs = useMemo(() => services.map(({ Spec }) => Spec), [services]);
-  const { data: networks, error } = useNetworks(specs);
-  const text = useMemo(() => networks && exportCompose(specs, networks), [specs, networks]);
+  const [{ text, error }, setResult] = useState<{ readonly text?: string; readonly error: string }>({ error: "" });
+  // biome-ignore lint/correctness/useExhaustiveDependencies: A new version means that the services have changed.
+  useEffect(() => {
+    const controller = new AbortController();
+    const { api } = createBrowserContext(undefined, controller.signal);
+    (service === undefined ? exportRunningStack(api, stack) : exportOneService(api, service)).then(
+      (result) => setResult({ text: result, error: "" }),
+      (reason: unknown) => controller.signal.aborted || setResult({ error: getErrorMessage(reason) }),
+    );
+    return () => controller.abort();
+  }, [stack, service, version]);
   const mayDeploy = useRole("deploy");
   const editOperation = useEditStack(stack);
   if (text === undefined) return <LoadingOrError error={error} />;
@@ -54,4 +52,9 @@ function ExportedCompose({
       <pre className="spec">{text}</pre>
     </>
   );
+}
+
+async function exportOneService(api: Api, id: string): Promise<string> {
+  const { Spec } = await api.get<Service>(`/services/${encodeURIComponent(id)}`);
+  return exportCompose([Spec], await fetchReferencedNetworks(api, [Spec]));
 }

@@ -47,6 +47,17 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
           set={(variables) => deployment.edit({ variables })}
         />
         <DraftFiles files={draft.files} />
+        <TextField
+          label="Message"
+          placeholder="Shown in the history"
+          value={draft.message}
+          set={(message) => deployment.edit({ message })}
+        />
+        <CheckboxField
+          label="Roll the stack back if the deploy fails"
+          value={draft.isAtomic}
+          set={(isAtomic) => deployment.edit({ isAtomic })}
+        />
         <CheckboxField
           label="Remove services that are not in the file, and unused networks, secrets and configs"
           value={draft.shouldPrune}

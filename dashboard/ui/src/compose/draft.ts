@@ -25,6 +25,8 @@ export interface Draft {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly shouldPrune: boolean;
   readonly shouldPull: boolean;
+  readonly isAtomic: boolean;
+  readonly message: string;
   readonly registry: string;
   readonly username: string;
   readonly password: string;
@@ -37,6 +39,8 @@ export const emptyDraft: Draft = {
   files: new Map(),
   shouldPrune: false,
   shouldPull: true,
+  isAtomic: false,
+  message: "",
   registry: "",
   username: "",
   password: "",
@@ -89,7 +93,12 @@ export function readDraft(
         : "All services belong to profiles. Set COMPOSE_PROFILES under Environment variables.",
     );
   }
-  const options = { prune: draft.shouldPrune, "resolve-image": draft.shouldPull ? "always" : "changed" };
+  const options = {
+    atomic: draft.isAtomic,
+    message: draft.message,
+    prune: draft.shouldPrune,
+    "resolve-image": draft.shouldPull ? "always" : "changed",
+  };
   const getRegistryAuth = (image: string): Promise<string | undefined> =>
     Promise.resolve(getRegistryAuthHeader(draft, image));
   return {
@@ -148,9 +157,14 @@ export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): P
 }
 
 /** Returns the equivalent CLI command. */
-export function formatDeployCommand({ stack, shouldPrune, shouldPull, username }: Draft, isDryRun: boolean): string {
+export function formatDeployCommand(
+  { stack, shouldPrune, shouldPull, isAtomic, message, username }: Draft,
+  isDryRun: boolean,
+): string {
   const flags = {
     "--dry-run": isDryRun,
+    "--atomic": isAtomic,
+    [`--message ${quoteShellArgument(message)}`]: message !== "",
     "--prune": shouldPrune,
     "--resolve-image changed": !shouldPull,
     "--with-registry-auth": username !== "",

@@ -16,10 +16,12 @@ const effects: readonly (readonly [effect: StackChange["effect"], tone: Tone])[]
 interface PlanProps {
   readonly changes: readonly StackChange[];
   readonly source?: "file" | "revision";
+  /** False for changes that have already been made. */
+  readonly hasSummary?: boolean;
 }
 
 /** Lists the changes that a deploy or a rollback will make. */
-export function Plan({ changes, source = "file" }: PlanProps): ReactNode {
+export function Plan({ changes, source = "file", hasSummary = true }: PlanProps): ReactNode {
   const groups = effects.map(([effect, tone]) => ({
     effect,
     tone,
@@ -30,7 +32,9 @@ export function Plan({ changes, source = "file" }: PlanProps): ReactNode {
     .map(({ effect, of: items }) => `${items.length} to ${effect}`);
   return (
     <>
-      <p>{counts.length === 0 ? `No changes. The stack already matches the ${source}.` : `${counts.join(", ")}.`}</p>
+      {hasSummary && (
+        <p>{counts.length === 0 ? `No changes. The stack already matches the ${source}.` : `${counts.join(", ")}.`}</p>
+      )}
       <ul className="plan" aria-label="Plan">
         {groups.flatMap(({ effect, tone, of: items }) =>
           items.map(({ kind, name, details, before, after }) => (

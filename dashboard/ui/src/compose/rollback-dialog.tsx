@@ -16,13 +16,23 @@ interface RollbackDialogProps {
   readonly onClose: () => void;
 }
 
+interface Preview extends RollbackPreview {
+  readonly warnings: readonly string[];
+}
+
+async function loadPreview(stack: string, to: number, signal: AbortSignal): Promise<Preview> {
+  const warnings: string[] = [];
+  const context = createBrowserContext((text) => warnings.push(text.trim()), signal);
+  return { ...(await previewRollback(context, { stack, to, options: {} })), warnings };
+}
+
 /** Shows the dry run of a stack rollback, and submits it. The history then shows the progress. */
 export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): ReactNode {
-  const [preview, setPreview] = useState<RollbackPreview>();
+  const [preview, setPreview] = useState<Preview>();
   const [error, setError] = useState("");
   useEffect(() => {
     const controller = new AbortController();
-    previewRollback(createBrowserContext(undefined, controller.signal).api, { stack, to }).then(
+    loadPreview(stack, to, controller.signal).then(
       setPreview,
       (reason: unknown) => controller.signal.aborted || setError(getErrorMessage(reason)),
     );
@@ -30,7 +40,7 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
   }, [stack, to]);
   const submit = async (signal: AbortSignal): Promise<void> => {
     const context = createBrowserContext(undefined, signal);
-    const current = await previewRollback(context.api, { stack, to });
+    const current = await loadPreview(stack, to, signal);
     setPreview(current);
     if (JSON.stringify(current) !== JSON.stringify(preview))
       throw new Error("The stack has changed since this plan was created. Review the updated plan.");

@@ -1,6 +1,7 @@
 import { Lock } from "lucide-react";
-import { type ReactNode, useEffect, useRef } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link } from "wouter";
+import type { StackRevisionSummary } from "../../../../model/stack/api.ts";
 import { CommandLine } from "../components/common.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { isUpdating, UpdateSteps } from "../components/service/update-steps.tsx";
@@ -9,9 +10,11 @@ import { type DeployState, deployment, useDeployment } from "../compose/deployme
 import { emptyDraft, formatDeployCommand } from "../compose/draft.ts";
 import { DraftForm } from "../compose/draft-form.tsx";
 import { Plan } from "../compose/plan.tsx";
+import { RollbackDialog } from "../compose/rollback-dialog.tsx";
 import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { getStackPath, useRole } from "../data/navigation.ts";
+import { useFetch } from "../data/use-fetch.ts";
 import "../compose/deploy.css";
 
 /** The deploy flow: edit, plan, deploy. The browser parses the compose file, and the managers apply it. */
@@ -45,13 +48,14 @@ export function DeployPage(): ReactNode {
         </h1>
       </div>
       {step === "edit" && <DraftForm draft={draft} hasError={error !== ""} />}
-      {step === "plan" && <Plan changes={state.changes} />}
       {step === "plan" &&
         state.warnings.map((warning) => (
           <p key={warning} className="error warning">
             {warning}
           </p>
         ))}
+      {step === "plan" && <Plan changes={state.changes} />}
+      {step === "failed" && <StackRestore stack={stack} />}
       {step === "watching" && <p className="soft">The deploy continues if you close this tab.</p>}
       {step !== "edit" && step !== "plan" && <Progress state={state} />}
       <div className="next">
@@ -66,6 +70,23 @@ export function DeployPage(): ReactNode {
         </div>
       </div>
     </>
+  );
+}
+
+/** Offers the rollback of the whole stack, unless the managers have already started it. */
+function StackRestore({ stack }: { readonly stack: string }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/revisions`;
+  const { data = [] } = useFetch<readonly StackRevisionSummary[]>(path, isOpen);
+  const target = data.find(({ IsRollbackTarget }) => IsRollbackTarget);
+  if (data.at(-1)?.State !== "failed" || target === undefined) return undefined;
+  return (
+    <div className="tools">
+      <button type="button" onClick={() => setOpen(true)}>
+        Roll the stack back to revision {target.Number}
+      </button>
+      {isOpen && <RollbackDialog stack={stack} to={target.Number} onClose={() => setOpen(false)} />}
+    </div>
   );
 }
 

@@ -14,6 +14,7 @@ import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
+import type { IndexedView } from "../../../store/reads.ts";
 import {
   findBlockingConflict,
   findReferencedSecretOrConfig,
@@ -43,7 +44,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   const [conflict] = listRouteConflicts(draft, spec, check.service);
   return [
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
-    ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
+    ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(check.beforeRevision ?? draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
     ...accessWarnings,
     ...listOpenRouteWarnings(draft, spec, service),
@@ -180,7 +181,7 @@ function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service,
   }
 }
 
-function listNodeWarnings(draft: Draft): readonly string[] {
+function listNodeWarnings(draft: IndexedView): readonly string[] {
   const nodes = listIngressNodes(draft);
   // Check for port conflicts only if no route exists yet. Once a route exists, the proxies themselves listen on the
   // ports, and each proxy reports its own failure to bind them.

@@ -17,9 +17,9 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../a
 import { getIdParameter } from "../../../api/command-route.ts";
 import { parseIdempotencyKey } from "../../../api/forwarding/idempotency.ts";
 import { readJson } from "../../../api/http/body.ts";
-import { pinStoredImage } from "../../../api/image/pin.ts";
+import { getIgnoredPushedImageWarnings, pinStoredImage } from "../../../api/image/pin.ts";
 import { getReservedNames, listExtensionLabels, listStackServices } from "../../../api/routes/extension-labels.ts";
-import { listSpecWarnings, parseRegistryAuth } from "../../../api/routes/service-request.ts";
+import { parseRegistryAuth } from "../../../api/routes/service-request.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
@@ -60,6 +60,7 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const parts = Parts.map((id) => manager.getComponent(createPartStore).take(getPartOwner(call), id));
   const content = joinContent(stack, [...parts, request]);
   const services = content.Services.map((service) => toRequestedService(manager, stack, service));
+  const builtNames = new Set(content.Services.flatMap(({ Spec, Built }) => (Built === true ? [Spec.Name] : [])));
   const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
   return await submit(manager, call, {
     kind: "deployStack",
@@ -71,9 +72,19 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
     isAtomic: Atomic,
     ...(dnsNames && { dnsNames }),
     ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
+    inactive: Keep?.Services ?? [],
     // The command rejects an invalid spec.
-    warnings: services.flatMap(({ spec }) => tolerateInvalidSpec(() => listSpecWarnings(manager, spec), [])),
+    warnings: services
+      .filter(({ spec }) => !builtNames.has(spec.Name))
+      .flatMap(({ spec }) => tolerateInvalidSpec(() => listImageWarnings(manager, stack, spec), [])),
   });
+}
+
+/** The only warning about the request itself. It depends on the images that the caller may see. */
+function listImageWarnings(manager: ManagerBackend, stack: string, spec: ServiceSpec): readonly string[] {
+  const view = manager.view();
+  const current = findStackService(view, stack, spec.Name)?.spec.TaskTemplate.ContainerSpec.Image;
+  return current === spec.TaskTemplate.ContainerSpec.Image ? [] : getIgnoredPushedImageWarnings(view, spec);
 }
 
 function toRequestedService(

@@ -2,29 +2,33 @@ import { badRequest, SkeinError } from "../../../../base/error.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
-import type { StackRevisionDetails, StackRevisionSummary } from "../../../../model/stack/api.ts";
+import type { StackRevisionDetails, StackRevisionSpecs, StackRevisionSummary } from "../../../../model/stack/api.ts";
 import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { getIdParameter } from "../../../api/command-route.ts";
 import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
 import { createNameRedactor } from "../../../authz/rbac/redact-names.ts";
+import { redactSpec } from "../../../authz/rbac/redact-values.ts";
 import { getVisibleAuthor } from "../../../authz/rbac/visible-view.ts";
 import { decideStep } from "../decide.ts";
 import { evaluateHealth } from "../health.ts";
-import { type Deploy, findRollbackTarget, listDeploys } from "../history.ts";
+import { type Deploy, findOrigin, findRollbackTarget, getSpec, listDeploys, listRecordedServices } from "../history.ts";
+import { listRunningServices } from "../running-revisions.ts";
 import { describeServices } from "../service-status.ts";
 
-export const historyHandlers = { listRevisions, inspectRevision };
+export const historyHandlers = { listRevisions, inspectRevision, listSpecs };
 
 interface History {
   readonly view: View;
   readonly caller: Caller;
   readonly deploys: readonly Deploy[];
   readonly rollbackTarget: number | undefined;
+  /** By revision number. */
+  readonly running: ReadonlyMap<number, readonly string[]>;
   readonly redact: (text: string) => string;
 }
 
-/** Specs can be compared only before they are redacted. The responses contain no specs. */
+/** Specs can be compared only before they are redacted. `listSpecs` therefore redacts the specs itself. */
 function createUnrestrictedReader({ view }: ComponentPort): { readonly view: () => View } {
   return { view };
 }
@@ -40,7 +44,8 @@ function readHistory(manager: ManagerBackend, call: Call): History {
     return redactor(text);
   };
   const rollbackTarget = stack && findRollbackTarget(view, stack)?.revision.number;
-  return { view, caller, deploys: stack === undefined ? [] : listDeploys(view, stack.id), rollbackTarget, redact };
+  const deploys = stack === undefined ? [] : listDeploys(view, stack.id);
+  return { view, caller, deploys, rollbackTarget, running: listRunningServices(view, deploys), redact };
 }
 
 function listRevisions(manager: ManagerBackend, call: Call): ApiResponse {
@@ -51,15 +56,20 @@ function listRevisions(manager: ManagerBackend, call: Call): ApiResponse {
   );
 }
 
-function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
+function requireDeploy({ deploys }: History, call: Call): Deploy {
   const number = call.params["number"] ?? "";
   if (!/^\d{1,9}$/.test(number))
     throw badRequest(`invalid revision '${number}': use a number from the stack's history`);
-  const history = readHistory(manager, call);
-  const { view, redact } = history;
-  const deploy = history.deploys.find(({ revision }) => revision.number === Number(number));
+  const deploy = deploys.find(({ revision }) => revision.number === Number(number));
   if (deploy === undefined)
     throw new SkeinError("NOT_FOUND", { kind: "revision", name: `${number} of stack ${getIdParameter(call)}` });
+  return deploy;
+}
+
+function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
+  const history = readHistory(manager, call);
+  const { view, redact } = history;
+  const deploy = requireDeploy(history, call);
   const { plan, revision } = deploy;
   const input = { view, now: manager.now(), getHealth: (service: ConfiguredService) => evaluateHealth(view, service) };
   const decision = revision.finishedAt === undefined ? decideStep(deploy, input) : undefined;
@@ -72,9 +82,20 @@ function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
     ),
     Steps: listSteps(view, deploy),
     Removed: (plan.removed ?? []).map(({ Kind, Name }) => ({ Kind, Name })),
+    InitialWarnings: plan.response.Warnings.map(redact),
     Warnings: (plan.laterWarnings ?? []).map(redact),
   };
   return json(200, details);
+}
+
+function listSpecs(manager: ManagerBackend, call: Call): ApiResponse {
+  const history = readHistory(manager, call);
+  const { plan } = requireDeploy(history, call);
+  const Services = listRecordedServices(plan).map((entry) => {
+    const spec = getSpec(history.view, entry);
+    return { Spec: call.caller.role === "view" ? redactSpec(spec) : spec, DependsOn: entry.dependsOn };
+  });
+  return json(200, { Services, Networks: plan.networks } satisfies StackRevisionSpecs);
 }
 
 function listSteps(view: View, { plan, revision }: Deploy): StackRevisionDetails["Steps"] {
@@ -85,8 +106,9 @@ function listSteps(view: View, { plan, revision }: Deploy): StackRevisionDetails
   });
 }
 
-function summarize({ revision, plan }: Deploy, { caller, rollbackTarget, redact }: History): StackRevisionSummary {
-  const changes = plan.response.Changes.filter(({ Kind, Effect }) => Kind === "service" && Effect !== "keep");
+function summarize(deploy: Deploy, history: History): StackRevisionSummary {
+  const [{ revision, plan }, { view, caller, deploys, rollbackTarget, running, redact }] = [deploy, history];
+  const origin = revision.kind === "deploy" ? undefined : findOrigin(deploy, deploys)?.revision;
   return buildResponse<StackRevisionSummary>({
     Number: revision.number,
     Kind: revision.kind,
@@ -96,11 +118,24 @@ function summarize({ revision, plan }: Deploy, { caller, rollbackTarget, redact 
     By: revision.by && getVisibleAuthor(caller, revision.by),
     Message: revision.message,
     Atomic: revision.isAtomic === true,
-    Changed: changes.map(({ Name }) => Name),
+    Changed: listChangedNames(deploy),
     Error: revision.error && redact(revision.error),
     RollbackTo: revision.rollbackTo,
     SupersededBy: revision.supersededBy,
     RolledBackBy: revision.rolledBackBy,
     IsRollbackTarget: revision.number === rollbackTarget,
+    Origin: origin && { Number: origin.number, ...(origin.message !== undefined && { Message: origin.message }) },
+    Running: running.get(revision.number) ?? [],
+    Images: Object.fromEntries(
+      listRecordedServices(plan).map((entry) => [entry.name, getSpec(view, entry).TaskTemplate.ContainerSpec.Image]),
+    ),
   });
+}
+
+function listChangedNames({ plan, revision }: Deploy): readonly string[] {
+  const reached = new Set(plan.steps.slice(0, revision.step).flatMap((step) => ("name" in step ? [step.name] : [])));
+  const isCutShort = revision.finishedAt !== undefined && revision.step < plan.steps.length;
+  return plan.response.Changes.filter(({ Kind, Effect }) => Kind === "service" && Effect !== "keep")
+    .map(({ Name }) => Name)
+    .filter((name) => !isCutShort || reached.has(name));
 }

@@ -16,11 +16,12 @@ import {
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import type {
-  StackContent,
-  StackDeployRequest,
-  StackRollbackRequest,
-  StackServiceRequest,
+import {
+  messageLengthMax,
+  type StackContent,
+  type StackDeployRequest,
+  type StackRollbackRequest,
+  type StackServiceRequest,
 } from "../../../../model/stack/api.ts";
 import type { NamedLabels } from "../../../../model/stack/spec.ts";
 import { withTaskNetworks } from "../../../api/convert/adjust-spec.ts";
@@ -46,6 +47,7 @@ const contentFields = {
         RegistryAuth: text,
         DeployLabels: names,
         TagImage: flag,
+        Built: flag,
       },
       { defaults: { Spec: parseServiceSpec({ TaskTemplate: { ContainerSpec: {} } }) } },
     ),
@@ -54,7 +56,7 @@ const contentFields = {
   Secrets: list(embed("secret", parseSecretOrConfigSpec)),
   Configs: list(embed("config", parseSecretOrConfigSpec)),
 };
-const optionFields = { Message: boundedString(1_000), DryRun: flag, TimeoutMs: keepZero(count) };
+const optionFields = { Message: boundedString(messageLengthMax), DryRun: flag, TimeoutMs: keepZero(count) };
 
 export const contentSchema = objectSchema<ParsedContent>(contentFields, { defaults: {} });
 

@@ -2,7 +2,7 @@ import { limits } from "../../../../base/limit.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
-import type { StackDeployResponse } from "../../../../model/stack/api.ts";
+import type { StackDeployResponse, StackObjectChange } from "../../../../model/stack/api.ts";
 import {
   findUnfinishedRevision,
   getPlanId,
@@ -15,9 +15,12 @@ import { findBaseline, listPriorStates } from "../baseline.ts";
 import { evaluateHealth } from "../health.ts";
 import {
   type Deploy,
+  findFallback,
   findLastSuccess,
+  findOrigin,
   getDeploy,
   hasSameSpecs,
+  listDeploys,
   listRecordedServices,
   listServices,
   listWrittenNames,
@@ -85,7 +88,7 @@ function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
     Unchanged: false,
     ...(rollbackTo !== undefined && { RollbackTo: rollbackTo }),
     Changes: checked.changes,
-    Warnings: checked.warnings,
+    ...checked.report,
   };
   return { proposal, checked, contents, imported, newSpecs: recorder.newSpecs, response };
 }
@@ -188,6 +191,8 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
   for (const row of candidate.newSpecs) draft.put("stackSpec", row);
   const { imported } = candidate;
   const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + (imported === undefined ? 1 : 2);
+  const deploys = listDeploys(draft, stack);
+  const target = deploys.find(({ revision }) => revision.number === rollbackTo);
   const unfinished = findUnfinishedRevision(draft.stack(stack));
   if (unfinished !== undefined)
     putRevision(draft, stack, { ...unfinished, state: "superseded", supersededBy: number, finishedAt: now });
@@ -206,7 +211,9 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
   });
   putRevision(draft, stack, {
     number,
-    ...(rollbackTo === undefined ? { kind: "deploy" } : { kind: "rollback", rollbackTo }),
+    ...(rollbackTo === undefined
+      ? { kind: "deploy" }
+      : { kind: "rollback", rollbackTo, ...getOriginField(target, deploys) }),
     state: "deploying",
     createdAt: now,
     step: 0,
@@ -218,6 +225,21 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
   });
   trimHistory(draft, stack);
   return response;
+}
+
+function getOriginField(base: Deploy | undefined, deploys: readonly Deploy[]): Pick<StackRevision, "origin"> {
+  const origin = base && findOrigin(base, deploys);
+  return origin === undefined ? {} : { origin: origin.revision.number };
+}
+
+/** Lists the services in which an import differs from the revision that it is based on. */
+function listImportedChanges({ services }: PlanContents, base: Deploy | undefined): readonly StackObjectChange[] {
+  const [before, after] = [base === undefined ? [] : listRecordedServices(base.plan), services].map(
+    (entries) => new Map(entries.map(({ name, specId }) => [name, specId])),
+  );
+  return [...new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])]
+    .filter((name) => before?.get(name) !== after?.get(name))
+    .map((Name) => ({ Kind: "service", Name, Effect: after?.has(Name) === true ? "change" : "remove", Details: [] }));
 }
 
 /** The first import is a rollback target only if its specs are known to work. Later imports adopt no other specs. */
@@ -233,8 +255,17 @@ function storeImport(
     broken === undefined
       ? { state: "succeeded" }
       : { state: "failed", error: `service ${broken.spec.Name} had not converged` };
-  const response = { Unchanged: true, Changes: [], Warnings: [] };
+  const deploys = listDeploys(draft, stack);
+  const base = findFallback(deploys);
+  const response = { Unchanged: true, Changes: listImportedChanges(contents, base), Warnings: [] };
   draft.put("stackPlan", { id: getPlanId(stack, number), meta: newMeta(now), ...contents, response });
   const times = { createdAt: now, finishedAt: now, stepAt: now };
-  putRevision(draft, stack, { number, kind: "import", ...result, ...times, step: contents.steps.length });
+  putRevision(draft, stack, {
+    number,
+    kind: "import",
+    ...result,
+    ...getOriginField(base, deploys),
+    ...times,
+    step: contents.steps.length,
+  });
 }

@@ -11,7 +11,7 @@ import { isCanaryPhase, isHeld } from "../../../../model/release/hold.ts";
 import { isUnpinnedFormOf } from "../../../../model/service/canonical-spec.ts";
 import { type ConfiguredService, isJob, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import type { StackObjectChange } from "../../../../model/stack/api.ts";
+import type { StackDeployResponse, StackObjectChange } from "../../../../model/stack/api.ts";
 import { type DeployOrder, orderDeploy } from "../../../../model/stack/order.ts";
 import { requireUnusedForAuth } from "../../../../model/stack/pruned-auth.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
@@ -20,13 +20,14 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { runsOnDeploy } from "../jobs.ts";
-import { mapNetworks } from "../recorded-spec.ts";
+import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
+import { compareStates } from "../warnings/transition.ts";
+import { listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
-import { describeLeftoverRoutes } from "./leftover-routes.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
-import { listRevertedSecrets } from "./reverted-secrets.ts";
+import { rejectRouteConflicts } from "./route-conflicts.ts";
 import { applyStep } from "./steps.ts";
 
 /** A deploy, or a rollback in the form of a deploy. */
@@ -36,6 +37,9 @@ export interface Proposal extends DeployRequest {
   readonly rollbackTo?: number;
   /** Set for the rollback of an atomic deploy, which the history records even if the services have rolled back on their own. */
   readonly isAutomatic?: boolean;
+  /** See `StackDeployResponse`. Unlike there, `warnings` does not include these. */
+  readonly notes?: readonly string[];
+  readonly confirmations?: readonly string[];
 }
 
 export interface CheckedService {
@@ -55,14 +59,14 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
   /** The services that are neither deployed nor removed. */
   readonly others: readonly ConfiguredService[];
   readonly changes: readonly StackObjectChange[];
-  readonly warnings: readonly string[];
+  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations">;
 }
 
 /** Validates and authorizes a whole revision by executing all of its steps in nested drafts. `draft` stays unchanged. */
 export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): CheckResult {
   const { id: stack, pruned, dnsNames, rollbackTo } = proposal;
   const objects = createDraft(draft);
-  const warnings = [...proposal.warnings];
+  const [warnings, notes] = [[...proposal.warnings], [...(proposal.notes ?? [])]];
   const networks = proposal.networks.map((spec) => createNetwork(objects, spec, actor, warnings));
   const files = storeFiles(objects, proposal, actor);
   const requested = proposal.services.map((service) =>
@@ -80,21 +84,32 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   const others = existing.filter(({ spec }) => !handledNames.has(spec.Name) && !isReservation(spec));
   const routed = draft.find("service", "trait", "routed").map(({ spec }) => spec);
   requireUnusedForAuth({ stack, specs, pruned }, routed);
-  const order = orderDeploy({ stack, services: requested, existing: existing.map(({ spec }) => spec), pruned });
+  const order = orderDeploy({
+    stack,
+    services: requested,
+    existing: existing.map(({ spec }) => toRecordedSpec(draft, spec)),
+    pruned,
+  });
   const reservations = order.reservations.map(parseServiceSpec);
   const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
   const input = { ...actor, stack, dnsNames, rollbackTo, services: new Map(all.map((each) => [each.spec.Name, each])) };
   const outcome = createDraft(objects);
-  warnings.push(...files.warnings, ...(rollbackTo === undefined ? listRevertedSecrets(objects, stack, specs) : []));
   for (const step of order.steps) {
-    warnings.push(...applyStep(outcome, step, input));
+    // A restore only reports what it leaves undone, such as a job that it does not run.
+    const isRestore = rollbackTo !== undefined && "name" in step && draft.serviceByName(step.name) !== undefined;
+    (isRestore ? notes : warnings).push(...applyStep(outcome, step, input));
     releaseFreedPorts(outcome, step);
   }
-  for (const { getSpecWarnings } of actor.context.features)
-    warnings.push(...specs.flatMap((spec) => getSpecWarnings?.(spec) ?? []));
+  const transition = compareStates(stack, draft, outcome);
+  const inactive = new Set(proposal.inactive);
+  const unlisted =
+    rollbackTo === undefined ? others.map(({ spec }) => spec.Name).filter((name) => !inactive.has(name)) : [];
   rejectRenamedWriters(draft, specs, others);
-  if (rollbackTo === undefined) warnings.push(...describeLeftoverRoutes(specs, others));
   requireAuthServices(outcome, specs);
+  // Nobody can resolve a conflict for an automatic rollback, which therefore only warns.
+  if (proposal.isAutomatic !== true) rejectRouteConflicts(transition, unlisted);
+  const final = listWarnings(transition, unlisted, actor.context);
+  const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
 
   const services = requested.map((service) => describeService(draft, outcome, service, proposal));
   const Details = [rollbackTo === undefined ? "not in the file" : `not in revision ${rollbackTo}`];
@@ -114,7 +129,11 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
     steps: order.steps,
     laterReleases: order.laterReleases,
     changes,
-    warnings: [...new Set(warnings)],
+    report: {
+      Warnings: [...new Set([...confirmations, ...final.warnings, ...warnings, ...files.warnings, ...notes])],
+      ...(notes.length > 0 && { Notes: notes }),
+      ...(confirmations.length > 0 && { Confirmations: confirmations }),
+    },
   };
 }
 

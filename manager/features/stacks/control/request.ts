@@ -26,6 +26,8 @@ export interface DeployRequest extends RequestOptions, Pick<StackPlan, "dnsNames
   readonly secrets: readonly SecretOrConfigSpec[];
   readonly configs: readonly SecretOrConfigSpec[];
   readonly isAtomic?: boolean;
+  /** The services of inactive profiles, which are still in the file. */
+  readonly inactive?: readonly string[];
   readonly warnings: readonly string[];
 }
 

@@ -17,6 +17,7 @@ import { referenceKey } from "../../../store/index.ts";
 import {
   type Deploy,
   findFallback,
+  findOrigin,
   findPreviousVersion,
   getSpec,
   hasSucceeded,
@@ -42,7 +43,7 @@ export function putRevision(draft: Draft, stack: string, revision: StackRevision
 
 /**
  * Drops the oldest revisions that exceed the limits. The last revision always stays, and so do the last two successful
- * versions, because the newer version can still turn into a failure.
+ * versions, because the newer version can still turn into a failure. A deploy stays as long as a rollback points at it.
  */
 export function trimHistory(draft: Draft, stack: string): void {
   const deploys = listDeploys(draft, stack);
@@ -53,8 +54,10 @@ export function trimHistory(draft: Draft, stack: string): void {
     findFallback(deploys),
   ];
   let kept = deploys;
-  for (const oldest of deploys.filter((deploy) => !required.includes(deploy))) {
-    if (kept.length <= revisionsMax && countHistoryBytes(draft, kept) <= historyBytesMax) break;
+  while (kept.length > revisionsMax || countHistoryBytes(draft, kept) > historyBytesMax) {
+    const origins = kept.flatMap((deploy) => (deploy.revision.kind === "deploy" ? [] : [findOrigin(deploy, deploys)]));
+    const oldest = kept.find((deploy) => !required.includes(deploy) && !origins.includes(deploy));
+    if (oldest === undefined) break;
     kept = kept.filter((deploy) => deploy !== oldest);
     draft.drop("stackPlan", oldest.plan.id);
   }

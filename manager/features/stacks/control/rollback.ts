@@ -4,7 +4,6 @@ import { isReservation } from "../../../../model/http/reservation.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
-import { mountsData } from "../../../../model/service/mount-kind.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
@@ -12,10 +11,12 @@ import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
 import {
   type Deploy,
+  findOrigin,
   findPreviousVersion,
   findRollbackTarget,
   findStackService,
   getSpec,
+  hasSameSpecs,
   hasSucceeded,
   listDeploys,
   listRecordedServices,
@@ -23,7 +24,6 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
-import { listManualChanges } from "../manual-changes.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import type { Proposal } from "./check.ts";
 import { listFileUses } from "./files.ts";
@@ -50,13 +50,17 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
   const added = listServices(draft, stack).flatMap(({ spec }) =>
     targetNames.has(spec.Name) || isReservation(spec) ? [] : [spec.Name],
   );
-  const warnings = [
-    ...(request.to === undefined ? checkDefaultTarget(draft, deploys, target) : []),
+  const warnings = entries.flatMap((entry) => checkFiles(draft, getSpec(draft, entry), target));
+  const isDefault = request.to === undefined;
+  const notes = [
+    ...(isDefault ? checkDefaultTarget(draft, deploys, target) : []),
     ...listIrreversibleEffects(draft, later),
-    ...listManualChanges(draft, stack, entries).map((change) => `the rollback undoes a manual change: ${change}`),
-    ...added.filter((name) => !ownedNames.has(name)).map((name) => `service ${name} was added manually, and is kept`),
-    ...entries.flatMap((entry) => checkFiles(draft, getSpec(draft, entry), target)),
   ];
+  const origin = findOrigin(target, deploys);
+  const version =
+    origin !== undefined && hasSucceeded(origin) && hasSameSpecs(listRecordedServices(origin.plan), entries)
+      ? origin
+      : target;
   // A deployer must not get the registry credentials that another user has sent.
   const mayUseAuth =
     actor.author.caller === undefined || (revision.by !== undefined && revision.by === actor.author.by);
@@ -66,15 +70,15 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
   const services = entries.map((entry): RequestedService => {
     const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
     const { spec, warning } = checkAccess(draft, service.spec, routed, request);
-    if (warning !== undefined) warnings.push(`service ${entry.name}: ${warning}`);
+    if (warning !== undefined) notes.push(`service ${entry.name}: ${warning}`);
     if (!runsOnDeploy(spec) || findStackService(draft, stack, entry.name) !== undefined) return { ...service, spec };
-    warnings.push(describeSkippedJob(entry.name, "start"));
+    notes.push(describeSkippedJob(entry.name, "start"));
     return { ...service, spec: withStoppedLabel(spec, true) };
   });
   const dnsNames = deploys.at(-1)?.plan.dnsNames;
   return {
     ...request,
-    rollbackTo: revision.number,
+    rollbackTo: version.revision.number,
     services,
     networks: plan.networks,
     secrets: [],
@@ -82,6 +86,8 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
     pruned: added.filter((name) => ownedNames.has(name)),
     ...(dnsNames && { dnsNames }),
     warnings,
+    notes,
+    confirmations: isDefault ? describeRolledBackTarget(target, version, deploys) : [],
   };
 }
 
@@ -116,7 +122,7 @@ function requireTarget(draft: Draft, { id, to }: RollbackRequest): Deploy {
 /**
  * Throws if another command, such as `docker stack deploy`, has shipped an image since the latest revision. That image
  * may be the bad release or a failed hotfix for it, and a wrong guess would restore a version that the user does not want.
- * Returns a warning if the latest deploy is already undone.
+ * Returns a note if the latest deploy is already undone, or if the rollback goes back further than the last change.
  */
 function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: Deploy): readonly string[] {
   const last = deploys.at(-1);
@@ -124,7 +130,7 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
   const { stack, revision } = last;
   const toCommand = (deploy: Deploy): string => `skein stack rollback --to ${deploy.revision.number} ${stack}`;
   if (revision.number === target.revision.number) {
-    const previous = findPreviousVersion(deploys.filter((deploy) => !wasRolledBack(deploy, deploys)));
+    const previous = findPreviousVersion(deploys.filter((deploy) => findRollbackOf(deploy, deploys) === undefined));
     const hint = previous === undefined ? "" : `. To restore an older version, run: ${toCommand(previous)}`;
     return [`revision ${revision.number} has already rolled back the latest deploy${hint}`];
   }
@@ -139,12 +145,36 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
           `To undo revision ${revision.number} too, run: ${toCommand(target)}`,
       );
   }
-  return [];
+  const isModified = listRecordedServices(last.plan).some((entry) => {
+    const current = findStackService(draft, stack, entry.name)?.spec;
+    return current !== undefined && !isOnSpec(draft, current, getSpec(draft, entry));
+  });
+  return isModified
+    ? [
+        `the rollback undoes revision ${revision.number} too. To undo only the changes that other commands have made since, run: ${toCommand(last)}`,
+      ]
+    : [];
 }
 
-/** Whether a later rollback has returned to an earlier revision. Such a deploy is probably broken, despite its success. */
-function wasRolledBack({ revision: { number } }: Deploy, deploys: readonly Deploy[]): boolean {
-  return deploys.some(({ revision }) => revision.number > number && (revision.rollbackTo ?? number) < number);
+/** A colleague or a retried job may repeat a rollback, which then undoes the first one. */
+function describeRolledBackTarget(target: Deploy, version: Deploy, deploys: readonly Deploy[]): readonly string[] {
+  const rollback = findRollbackOf(target, deploys);
+  if (rollback === undefined) return [];
+  return [
+    `this rollback restores revision ${version.revision.number}, which revision ${rollback.revision.number} has rolled back. To choose a revision, run "skein stack history ${target.stack}", and use --to`,
+  ];
+}
+
+/** Returns a later rollback that has returned to an earlier version. The deploy is then probably broken, despite its success. */
+function findRollbackOf(deploy: Deploy, deploys: readonly Deploy[]): Deploy | undefined {
+  const [{ number, rollbackTo: version = number }, entries] = [deploy.revision, listRecordedServices(deploy.plan)];
+  return deploys.findLast(
+    ({ revision: { number: later, rollbackTo = number }, plan }) =>
+      later > number &&
+      rollbackTo < number &&
+      rollbackTo !== version &&
+      !hasSameSpecs(listRecordedServices(plan), entries),
+  );
 }
 
 /** Throws if a user has removed a file, such as a leaked secret. Returns a warning for each file that was created again. */
@@ -173,12 +203,11 @@ function checkAccess(
   const others = routed.filter((other) => other !== spec).map(({ Labels }) => Labels);
   const { labels, keptLabels } = keepAccessRestrictions(spec.Labels, current.Labels, others);
   if (keptLabels.length === 0) return { spec };
-  return isAutomatic === true
-    ? { spec: { ...spec, Labels: labels }, warning: describeKeptAccess(keptLabels) }
-    : {
-        spec,
-        warning: `the rollback reverts access restrictions (${keptLabels.join(", ")}): check them with skein route ls`,
-      };
+  if (isAutomatic === true) return { spec: { ...spec, Labels: labels }, warning: describeKeptAccess(keptLabels) };
+  // A restriction that disappears gets a warning, as in a deploy.
+  const reverted = keptLabels.filter((label) => label in spec.Labels).join(", ");
+  const warning = `the rollback reverts access restrictions (${reverted}): check them with skein route ls`;
+  return reverted === "" ? { spec } : { spec, warning };
 }
 
 function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readonly string[] {
@@ -188,8 +217,6 @@ function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readon
       .filter(({ name, effect }) => written.has(name) && (effect === "create" || effect === "restart"))
       .map((entry) => getSpec(draft, entry));
   });
-  const all = later.flatMap(({ plan }) => plan.services.map((entry) => getSpec(draft, entry)));
-  const hasData = ({ TaskTemplate }: ServiceSpec): boolean => mountsData(TaskTemplate);
   const describe = (effect: string, affected: readonly ServiceSpec[]): readonly string[] =>
     affected.length === 0
       ? []
@@ -200,6 +227,5 @@ function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readon
       specs.filter(({ Labels }) => releaseLabels.command in Labels),
     ),
     ...describe("migrations or other effects of the job", specs.filter(isJob)),
-    ...describe("changes to the data in the volumes of", all.filter(hasData)),
   ];
 }

@@ -6,7 +6,6 @@ import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { listDeploys, listServices } from "../history.ts";
-import { listDroppedRouteLabels } from "../manual-changes.ts";
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
@@ -48,13 +47,8 @@ function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
   const { id, services, pruneExcept } = request;
   const keptNames = new Set([...services.map(({ spec }) => spec.Name), ...(pruneExcept?.Services ?? [])]);
   const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
-  const warnings = listDroppedRouteLabels(
-    draft,
-    id,
-    services.map(({ spec }) => spec),
-  );
   const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
-  return { ...request, pruned, warnings: [...request.warnings, ...warnings] };
+  return { ...request, pruned };
 }
 
 /** After a restore, the remaining steps may already have run, including their release commands. */

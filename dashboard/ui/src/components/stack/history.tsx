@@ -1,35 +1,37 @@
 import { History } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { StackRevisionDetails, StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
+import { Link } from "wouter";
+import { describeMessage } from "../../../../../client/stack/revisions.ts";
+import type { StackRevisionDetails, StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { RollbackDialog } from "../../compose/lazy.ts";
 import { usePermission } from "../../data/permission.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { LazyBoundary } from "../boundary.tsx";
-import { Badge, LoadingOrError, type Tone } from "../common.tsx";
+import { LoadingOrError } from "../common.tsx";
 import { formatDateTime } from "../format.ts";
 import { EmptyState } from "../ui/layout.tsx";
 import { RequestErrors } from "../volume/shared.tsx";
+import {
+  describeAction,
+  getRevisionPath,
+  isRestorable,
+  RevisionBadges,
+  revisionPollIntervalMs,
+} from "./revision-text.tsx";
 import "../service/history.css";
 
-/** A revision can finish without a change to any service, so the live updates are not enough. */
-const pollIntervalMs = 2_000;
 const maxNames = 8;
 
-const tones: Readonly<Record<StackRevisionState, Tone>> = {
-  deploying: "busy",
-  paused: "busy",
-  succeeded: "good",
-  failed: "bad",
-  superseded: "off",
-  cancelled: "off",
-};
-
-/** Lists the stack's revisions, newest first. Each successful revision has a rollback button. */
+/** Lists the stack's revisions, newest first. Each other successful version has a rollback button. */
 export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
   const [target, setTarget] = useState<number>();
   const mayDeploy = usePermission("deploy", stack);
   const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/revisions`;
-  const { data, error, isNotFound } = usePolling<readonly StackRevisionSummary[]>(path, String(target), pollIntervalMs);
+  const { data, error, isNotFound } = usePolling<readonly StackRevisionSummary[]>(
+    path,
+    String(target),
+    revisionPollIntervalMs,
+  );
   if (isNotFound === true || data?.length === 0)
     return (
       <EmptyState icon={History} title="No revisions">
@@ -44,22 +46,25 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
       <RequestErrors errors={[error]} />
       <ol className="revisions" aria-label="Revisions">
         {data.toReversed().map((revision, index) => {
-          const { Number: number, State, CreatedAt, Message, Error: failure } = revision;
+          const { Number: number, State, CreatedAt, Error: failure } = revision;
+          const message = describeMessage(revision);
           return (
             <li key={number}>
               <div className="revision-header">
-                <b>Revision {number}</b>
-                <Badge tone={tones[State]}>{State}</Badge>
+                <Link href={getRevisionPath(stack, number)}>
+                  <b>Revision {number}</b>
+                </Link>
+                <RevisionBadges revision={revision} history={data} />
                 <span className="soft">
                   <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time> · {describeRevision(stack, revision)}
                 </span>
-                {mayDeploy && State === "succeeded" && index > 0 && (
+                {mayDeploy && isRestorable({ revision, history: data }) && (
                   <button type="button" onClick={() => setTarget(number)}>
                     Roll back to this revision
                   </button>
                 )}
               </div>
-              {Message && <p className="revision-text">{Message}</p>}
+              {message && <p className="revision-text">{message}</p>}
               {failure && (
                 <div className="revision-failure">
                   <p>{failure}</p>
@@ -80,15 +85,10 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
 }
 
 function describeRevision(stack: string, revision: StackRevisionSummary): string {
-  const { Kind, RollbackTo, By, Changed, SupersededBy, RolledBackBy } = revision;
-  const action = {
-    deploy: "deploy",
-    rollback: `rollback to revision ${RollbackTo}`,
-    import: "changes by other commands",
-  }[Kind];
+  const { Changed, SupersededBy, RolledBackBy } = revision;
   const names = Changed.slice(0, maxNames).map((name) => name.replace(`${stack}_`, ""));
   return [
-    By === undefined ? action : `${action} by ${By}`,
+    describeAction(revision),
     names.join(", ") + (Changed.length > maxNames ? ` and ${Changed.length - maxNames} more` : ""),
     SupersededBy && `superseded by revision ${SupersededBy}`,
     RolledBackBy && `rolled back by revision ${RolledBackBy}`,
@@ -99,7 +99,7 @@ function describeRevision(stack: string, revision: StackRevisionSummary): string
 
 /** Shows how far an unfinished or failed revision has come. */
 function ServiceStates({ path }: { readonly path: string }): ReactNode {
-  const { data, error } = usePolling<StackRevisionDetails>(path, "", pollIntervalMs);
+  const { data, error } = usePolling<StackRevisionDetails>(path, "", revisionPollIntervalMs);
   if (data === undefined) return <LoadingOrError error={error} />;
   const describeSpec = (number: number): string => (number === 0 ? "a modified spec" : `revision ${number}`);
   return (

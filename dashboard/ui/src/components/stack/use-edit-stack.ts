@@ -9,16 +9,16 @@ interface EditStack {
 }
 
 /**
- * Opens a running stack in the editor of the deploy page. The editor always gets the whole stack, because a deploy with
+ * Opens a running stack, or one of its revisions, in the editor of the deploy page. The editor always gets the whole stack, because a deploy with
  * pruning removes every service that is missing from the file.
  */
-export function useEditStack(stack: string): EditStack {
+export function useEditStack(stack: string, revision?: number): EditStack {
   const [, navigate] = useLocation();
   const { start, cancel, isBusy, error } = useOperation(`Edit ${stack}`);
   const cancelEditing = useEffectEvent(cancel);
   useEffect(() => () => cancelEditing(), []);
   const edit = async (signal: AbortSignal): Promise<void> => {
-    await (await import("./edit-stack.ts")).loadIntoEditor(stack, signal);
+    await (await import("./edit-stack.ts")).loadIntoEditor(stack, revision, signal);
     navigate("/deploy");
   };
   return { start: () => void start(edit), isBusy, error };

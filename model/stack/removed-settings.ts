@@ -1,6 +1,6 @@
-import type { Labels } from "../../../model/cluster/meta.ts";
-import { parseStoredRoutes } from "../../../model/http/route.ts";
-import { probeLabels } from "../../../model/labels/checks.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { parseStoredRoutes } from "../http/route.ts";
+import { probeLabels } from "../labels/checks.ts";
 
 const settingsByLabel = {
   "skein.backup.to": "backups",
@@ -11,11 +11,11 @@ const settingsByLabel = {
 
 /** Names the routes, backups, standby copies, checks and release command that a service loses if its labels are replaced. */
 export function listRemovedSettings(before: Labels, after: Labels): readonly string[] {
-  const kept = listSettings(after);
-  return listSettings(before).filter((setting) => !kept.includes(setting));
+  const kept = new Set(listSettings(after));
+  return listSettings(before).filter((setting) => !kept.has(setting));
 }
 
-function listSettings(labels: Labels): readonly string[] {
+export function listSettings(labels: Labels): readonly string[] {
   return [
     ...parseStoredRoutes(labels).flatMap(({ hosts, path }) =>
       hosts.map((host) => `route ${host}${path === "/" ? "" : path}`),

@@ -1,0 +1,57 @@
+import type { ReactNode } from "react";
+import type { StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
+import { getStackPath } from "../../data/navigation.ts";
+import { Badge, type Tone } from "../common.tsx";
+
+/** A revision can finish without a change to any service, so the live updates are not enough. */
+export const revisionPollIntervalMs = 2_000;
+
+const tones: Readonly<Record<StackRevisionState, Tone>> = {
+  deploying: "busy",
+  paused: "busy",
+  succeeded: "good",
+  failed: "bad",
+  superseded: "off",
+  cancelled: "off",
+};
+
+export function getRevisionPath(stack: string, number: number): string {
+  return `${getStackPath(stack)}/history/${number}`;
+}
+
+interface RevisionProps {
+  readonly revision: StackRevisionSummary;
+  readonly history: readonly StackRevisionSummary[];
+}
+
+/** Shows the revision's result, and whether it runs now. */
+export function RevisionBadges({ revision: { State, Running = [] }, history }: RevisionProps): ReactNode {
+  return (
+    <>
+      <Badge tone={tones[State]}>{State}</Badge>
+      {Running.length > 0 &&
+        (isMixed(history) ? <Badge tone="busy">partly running</Badge> : <Badge tone="good">running</Badge>)}
+    </>
+  );
+}
+
+function isMixed(history: readonly StackRevisionSummary[]): boolean {
+  return history.filter(({ Running = [] }) => Running.length > 0).length > 1;
+}
+
+/** Whether a rollback to the revision is possible, and would restore anything but the version that runs. */
+export function isRestorable({ revision, history }: RevisionProps): boolean {
+  const last = history.at(-1);
+  if (revision.State !== "succeeded" || revision.Number === last?.Number) return false;
+  const getVersion = (each: StackRevisionSummary): number => each.RollbackTo ?? each.Number;
+  return last?.State !== "succeeded" || getVersion(revision) !== getVersion(last);
+}
+
+export function describeAction({ Kind, RollbackTo, By }: StackRevisionSummary): string {
+  const action = {
+    deploy: "deploy",
+    rollback: `rollback to revision ${RollbackTo}`,
+    import: "changes by other commands",
+  }[Kind];
+  return By === undefined ? action : `${action} by ${By}`;
+}

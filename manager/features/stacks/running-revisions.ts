@@ -1,0 +1,24 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { isHeld } from "../../../model/release/hold.ts";
+import { type Deploy, findStackService, getSpec, hasSucceeded, listRecordedServices } from "./history.ts";
+import { isOnSpec } from "./recorded-spec.ts";
+
+/**
+ * Maps revision numbers to the services that have their specs. A service belongs to the last success, unless a later
+ * revision has given it another spec. A held update does not count, because the previous tasks still serve.
+ */
+export function listRunningServices(view: View, deploys: readonly Deploy[]): ReadonlyMap<number, readonly string[]> {
+  const recent = deploys.slice(Math.max(0, deploys.findLastIndex(hasSucceeded)));
+  const versions = [...recent.slice(0, 1), ...recent.slice(1).reverse()].flatMap((deploy) =>
+    listRecordedServices(deploy.plan).map((entry) => ({ deploy, entry })),
+  );
+  const running = [...Map.groupBy(versions, ({ entry }) => entry.name)].flatMap(([name, candidates]) => {
+    const service = findStackService(view, candidates[0]?.deploy.stack ?? "", name);
+    if (service === undefined) return [];
+    const spec = isHeld(service) ? service.previousSpec : service.spec;
+    const match = spec && candidates.find(({ entry }) => isOnSpec(view, spec, getSpec(view, entry)));
+    return match ?? candidates.filter(({ deploy }) => hasSucceeded(deploy));
+  });
+  const byNumber = Map.groupBy(running, ({ deploy }) => deploy.revision.number);
+  return new Map([...byNumber].map(([number, group]) => [number, group.map(({ entry }) => entry.name)]));
+}

@@ -1,0 +1,94 @@
+import type { View } from "../../../../model/cluster/view.ts";
+import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
+import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
+import { followLabel } from "../../../../model/labels/features/follow.ts";
+import { recordedLabels } from "../../../../model/labels/stack.ts";
+import { stoppedLabel } from "../../../../model/labels/stopped.ts";
+import { toCanonicalFields } from "../../../../model/service/canonical-spec.ts";
+import { imageLabel } from "../../../../model/service/compose-origin.ts";
+import { getMode, isJob } from "../../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { findChangedFields } from "../../../../model/service/spec-change.ts";
+import type { PlannedService } from "../../../../model/stack/stack.ts";
+import { listRecentVersions } from "../baseline.ts";
+import { findLastSuccess, findOrigin, getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
+import { toRecordedSpec } from "../recorded-spec.ts";
+import type { Transition } from "./transition.ts";
+
+/** Names each live setting that no deploy has written, and that the revision overwrites. */
+export function listOverwrittenChanges({
+  stack,
+  before: view,
+  after: outcome,
+  changed,
+}: Transition): readonly string[] {
+  const versionsByName = listDeployedVersions(view, stack);
+  // An unfinished first deploy may not have created a service yet.
+  const removed = new Set(findLastSuccess(view, stack) && listRecentVersions(view, stack).removed);
+  return changed.flatMap(({ name, before, after }) => {
+    if (after === undefined) return [];
+    const prefix = `the revision undoes a manual change: service ${name}`;
+    if (before === undefined) return removed.has(name) ? [`${prefix} was removed`] : [];
+    const deployed = (versionsByName.get(name) ?? []).map((entry) => getSpec(view, entry));
+    const [current, next] = [toRecordedSpec(view, before.spec), toRecordedSpec(outcome, after.spec)];
+    const settings = tolerateInvalidSpec(() => listOverwrittenSettings(deployed, current, next), []);
+    return settings.length === 0 ? [] : [`${prefix} (${settings.join(", ")}). To keep the change, add it to the file`];
+  });
+}
+
+/**
+ * Returns the specs that the files have given each service: that of its last successful deploy, and those of the
+ * failures since. An import, or a rollback to an import, keeps a manual change, but does not add it to the file.
+ */
+function listDeployedVersions(view: View, stack: string): ReadonlyMap<string, readonly PlannedService[]> {
+  const deploys = listDeploys(view, stack);
+  const origins = deploys.filter(hasSucceeded).map((deploy) => findOrigin(deploy, deploys) ?? deploy);
+  const latest = new Map([
+    ...deploys.flatMap(({ plan }) => listRecordedServices(plan)).map((entry) => [entry.name, entry] as const),
+    ...origins.flatMap(({ plan }) => plan.services).map((entry) => [entry.name, entry] as const),
+  ]);
+  const since = origins.at(-1)?.revision.number ?? 0;
+  const failures = deploys
+    .filter((deploy) => deploy.revision.number > since && !hasSucceeded(deploy))
+    .flatMap((deploy) => (findOrigin(deploy, deploys) ?? deploy).plan.services);
+  return Map.groupBy([...latest.values(), ...failures], ({ name }) => name);
+}
+
+function listOverwrittenSettings(
+  deployed: readonly ServiceSpec[],
+  current: ServiceSpec,
+  next: ServiceSpec,
+): readonly string[] {
+  if (deployed.length === 0) return [];
+  const [live, final, versions] = [toSettings(current), toSettings(next), deployed.map(toSettings)];
+  const isAutomatic = (name: string): boolean =>
+    (name === "replicas" && parseAutoscale(current) !== undefined) ||
+    (name === "image" && current.Labels[followLabel] !== undefined) ||
+    // A rollback stops a job that must not run again.
+    (name === `label ${stoppedLabel}` && isJob(current));
+  return [...new Set([...live.keys(), ...final.keys()])]
+    .filter((name) => !isAutomatic(name) && [final, ...versions].every((other) => other.get(name) !== live.get(name)))
+    .sort()
+    .map((name) => {
+      if (name === "replicas") return `replicas ${live.get(name)} → ${final.get(name)}`;
+      return name === `label ${stoppedLabel}` ? "stopped" : name;
+    });
+}
+
+/** Maps the name of each setting to its value. Only names are printed, because values may be secret. */
+function toSettings(spec: ServiceSpec): ReadonlyMap<string, string> {
+  const { Labels, TaskTemplate, Mode } = spec;
+  const { Env = [], ...ContainerSpec } = TaskTemplate.ContainerSpec;
+  // The platforms belong to the image.
+  const { Platforms: _, ...Placement } = TaskTemplate.Placement ?? {};
+  const fields = toCanonicalFields({ ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec, Placement } });
+  const mode = getMode(Mode);
+  return new Map([
+    ...[...fields].map(([field, value]) => [findChangedFields({}, { [field]: true }).join(), value] as const),
+    ...Env.map((line) => [`env ${line.split("=", 1)[0]}`, line] as const),
+    ...Object.entries(Labels)
+      .filter(([label]) => label !== imageLabel && !recordedLabels.includes(label))
+      .map(([label, value]) => [`label ${label}`, value] as const),
+    mode.kind === "replicated" ? ["replicas", String(mode.replicas)] : ["mode", JSON.stringify(mode)],
+  ]);
+}

@@ -1,0 +1,31 @@
+import { isReservation } from "../../../../model/http/reservation.ts";
+import type { ConfiguredService } from "../../../../model/service/service.ts";
+import type { IndexedView } from "../../../store/reads.ts";
+import { listServices } from "../history.ts";
+
+/** A stack before a revision, and after the revision's last step. */
+export interface Transition {
+  readonly stack: string;
+  readonly before: IndexedView;
+  readonly after: IndexedView;
+  /** Every service of either state, sorted by name. */
+  readonly services: readonly ServiceTransition[];
+  /** The services that are created, changed or removed. */
+  readonly changed: readonly ServiceTransition[];
+}
+
+export interface ServiceTransition {
+  readonly name: string;
+  readonly before: ConfiguredService | undefined;
+  readonly after: ConfiguredService | undefined;
+}
+
+export function compareStates(stack: string, before: IndexedView, after: IndexedView): Transition {
+  const index = (view: IndexedView): ReadonlyMap<string, ConfiguredService> =>
+    new Map(listServices(view, stack).flatMap((each) => (isReservation(each.spec) ? [] : [[each.spec.Name, each]])));
+  const [old, updated] = [index(before), index(after)];
+  const services = [...new Set([...old.keys(), ...updated.keys()])]
+    .sort()
+    .map((name) => ({ name, before: old.get(name), after: updated.get(name) }));
+  return { stack, before, after, services, changed: services.filter((each) => each.before?.spec !== each.after?.spec) };
+}

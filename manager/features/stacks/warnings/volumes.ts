@@ -1,0 +1,78 @@
+import { isDataMount } from "../../../../model/service/mount-kind.ts";
+import type { ConfiguredService } from "../../../../model/service/service.ts";
+import type { Mount } from "../../../../model/service/spec.ts";
+import { isDatabaseDirectory } from "../../../volume/writers.ts";
+import type { ServiceTransition, Transition } from "./transition.ts";
+
+interface AbandonedData {
+  readonly warning: string;
+  /** Whether a service continues with other data, or with none. Otherwise, the service is removed. */
+  readonly isSwitch: boolean;
+}
+
+interface Use {
+  readonly name: string;
+  readonly mount: Mount;
+}
+
+/** Names the data that services stop using. The nodes' reports are ignored, because they lag behind the writes. */
+export function listAbandonedData({ services, changed }: Transition): readonly AbandonedData[] {
+  const written = new Set(services.flatMap(({ after }) => listDataMounts(after).map(getLocation)));
+  const known = new Set(services.flatMap(({ before }) => listDataMounts(before).map(getLocation)));
+  const added = changed.flatMap((service) => listAddedMounts(service).map((mount) => ({ name: service.name, mount })));
+  const addedLocations = new Set(added.map(({ mount }) => getLocation(mount)));
+  const created = new Set(changed.flatMap(({ name, before }) => (before === undefined ? [name] : [])));
+  // A service can be renamed together with its volume.
+  const successorsByTarget = Map.groupBy(
+    added.filter(({ name, mount }) => created.has(name) && !known.has(getLocation(mount))),
+    ({ mount }) => mount.Target,
+  );
+  return changed.flatMap((service) => {
+    const { name, before, after } = service;
+    const remaining = new Map(listMounts(after).map((mount) => [mount.Target, mount]));
+    const kept = new Set(listMounts(after).map(getLocation));
+    const [unrelated] = listAddedMounts(service);
+    return listDataMounts(before).flatMap((old): readonly AbandonedData[] => {
+      const [location, next] = [getLocation(old), remaining.get(old.Target)];
+      if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
+        return [describeSwitch(old, { name, mount: next })];
+      const isDatabase = before !== undefined && isDatabaseDirectory(before.spec, old);
+      // A backup job that also mounts a database's volume does not take the place of the database.
+      const isStillUsed = kept.has(location) || (isDatabase ? addedLocations : written).has(location);
+      // A writable bind mount is often only configuration, whose `:ro` is missing.
+      if (isStillUsed || (old.Type === "bind" && !isDatabase && after !== undefined)) return [];
+      const successor =
+        after === undefined ? successorsByTarget.get(old.Target)?.[0] : unrelated && { name, mount: unrelated };
+      if (successor !== undefined) return [describeSwitch(old, successor)];
+      const subject = after === undefined ? `service ${name} is removed, and` : `service ${name}`;
+      const warning = `${subject} no longer mounts ${location}, whose data is neither copied nor deleted: to keep using that data, restore the mount`;
+      return [{ warning, isSwitch: after !== undefined }];
+    });
+  });
+}
+
+function describeSwitch(old: Mount, { name, mount }: Use): AbandonedData {
+  const [from, to] = [getLocation(old), getLocation(mount)];
+  const fix = old.Type === "bind" ? "" : ` (in a compose file, set the volume's "name")`;
+  const warning =
+    `service ${name} no longer mounts ${from}, and starts on the empty or older data of ${to} at ${mount.Target}. ` +
+    `The current data stays in ${from}, and is not copied: to keep using that data, mount ${from} again${fix}`;
+  return { warning, isSwitch: true };
+}
+
+function listAddedMounts({ before, after }: ServiceTransition): readonly Mount[] {
+  const known = new Set(listDataMounts(before).map(getLocation));
+  return listDataMounts(after).filter((mount) => !known.has(getLocation(mount)));
+}
+
+function listDataMounts(service: ConfiguredService | undefined): readonly Mount[] {
+  return listMounts(service).filter(isDataMount);
+}
+
+function listMounts(service: ConfiguredService | undefined): readonly Mount[] {
+  return service?.spec.TaskTemplate.ContainerSpec.Mounts ?? [];
+}
+
+function getLocation({ Source = "", VolumeOptions }: Mount): string {
+  return VolumeOptions?.Subpath ? `${Source}/${VolumeOptions.Subpath}` : Source;
+}

@@ -1,0 +1,63 @@
+import { getLimitWarnings } from "../../../../model/service/unsupported-limits.ts";
+import type { Context } from "../../../control/context.ts";
+import { checkWithFeatures } from "../../../control/service/service.ts";
+import { createDraft } from "../../../store/draft.ts";
+import { listLeftServices } from "./left-services.ts";
+import { listOverwrittenChanges } from "./manual-changes.ts";
+import { listRevertedSecrets } from "./secrets.ts";
+import { listLostSettings } from "./settings.ts";
+import type { ServiceTransition, Transition } from "./transition.ts";
+import { listAbandonedData } from "./volumes.ts";
+
+export interface TransitionWarnings {
+  readonly warnings: readonly string[];
+  /** The warnings that a user on a terminal must confirm. */
+  readonly confirmations: readonly string[];
+}
+
+/**
+ * Returns the warnings of a deploy, a rollback or their dry run. They depend only on the two states, so they never
+ * describe an intermediate step, and the way to the final state makes no difference. `unlisted` has the names of the
+ * services that a deploy keeps, although its file does not define them.
+ */
+export function listWarnings(
+  transition: Transition,
+  unlisted: readonly string[],
+  context: Context,
+): TransitionWarnings {
+  const data = listAbandonedData(transition);
+  const warnings = [
+    ...data.map(({ warning }) => warning),
+    ...listLostSettings(transition),
+    ...listRevertedSecrets(transition),
+    ...listOverwrittenChanges(transition),
+    ...listLeftServices(transition, unlisted),
+    ...withoutMirrored(transition.changed.flatMap((service) => checkFinalSpec(transition, service, context))),
+  ];
+  return { warnings, confirmations: data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])) };
+}
+
+/** Runs the checks of `service update` as if this service were the last one that the revision writes. */
+function checkFinalSpec(
+  transition: Transition,
+  { before, after }: ServiceTransition,
+  context: Context,
+): readonly string[] {
+  if (after === undefined) return [];
+  const { spec } = after;
+  const view = createDraft(transition.after);
+  if (before === undefined) view.drop("service", after.id);
+  else view.put("service", transition.before.get("service", before.id) ?? before);
+  return [
+    ...getLimitWarnings(spec.TaskTemplate, () => view.nodes()),
+    ...checkWithFeatures(view, spec, { service: before, context, isDeploy: true, beforeRevision: transition.before }),
+    ...context.features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
+  ];
+}
+
+/** Two changed services both report a problem between them, once as "A and B", and once as "B and A". */
+function withoutMirrored(warnings: readonly string[]): readonly string[] {
+  return [...Map.groupBy(warnings, (warning) => warning.split(" ").sort().join(" ")).values()].map(
+    ([first = ""]) => first,
+  );
+}
