@@ -37,7 +37,8 @@ export function renderRateFrontendRules(periodsMs: readonly number[]): readonly 
   return [
     "http-request allow unless { var(txn.rate_limit) -m found }",
     "http-request set-var(req.period) var(txn.rate_limit),field(2,|),add(0)",
-    "http-request set-var(req.max_rate) var(txn.rate_limit),field(1,|),add(0)",
+    // Each request counts twice, because HAProxy keeps a rate of 1 for two periods instead of one.
+    "http-request set-var(req.max_rate) var(txn.rate_limit),field(1,|),mul(2)",
     "http-request set-var(req.route) var(txn.rate_limit),field(3,|)",
     // An IPv6 client usually has a whole /64 subnet.
     "http-request set-var(req.rate_key) var(txn.client),ipmask(32,64),concat(|,req.route),sha1",
@@ -56,5 +57,6 @@ export const rateBackendRules: readonly string[] = [
     "is_over_limit",
   ),
   // Count only the accepted requests. Otherwise, a client that keeps retrying would never be served again.
+  "http-request sc-inc-gpc0(0)",
   "http-request sc-inc-gpc0(0)",
 ];
