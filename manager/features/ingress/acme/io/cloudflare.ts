@@ -30,7 +30,7 @@ export class CloudflareProvider implements DnsProvider {
   async addRecord(record: DnsRecord, signal: AbortSignal): Promise<void> {
     const { type, name, value, isProxied = false } = record;
     const path = await this.#findRecordsPath(name, signal);
-    const [existing] = await this.#findRecords(record, signal);
+    const existing = (await this.#readRecords(name, signal)).find((found) => isSameRecord(found, record));
     if (existing === undefined) {
       const data = type === "TXT" ? { content: `"${value}"` } : { content: value, proxied: isProxied };
       await this.#call("POST", path, signal, { type, name, ...data, ttl: isProxied ? 1 : recordTtlSeconds });
@@ -40,13 +40,18 @@ export class CloudflareProvider implements DnsProvider {
 
   async removeRecord(record: DnsRecord, signal: AbortSignal): Promise<void> {
     const path = await this.#findRecordsPath(record.name, signal);
-    for (const found of await this.#findRecords(record, signal))
-      await this.#call("DELETE", `${path}/${getId(found)}`, signal);
+    const all = await this.#readRecords(record.name, signal);
+    const removed = all.filter((found) => isSameRecord(found, record));
+    // Cloudflare proxies a whole name if one record is proxied, so removing that record would publish the other addresses.
+    if (removed.some(({ proxied }) => proxied === true))
+      for (const other of all.filter((found) => isAddress(found) && found["proxied"] !== true))
+        await this.#call("PATCH", `${path}/${getId(other)}`, signal, { proxied: true, ttl: 1 });
+    for (const found of removed) await this.#call("DELETE", `${path}/${getId(found)}`, signal);
   }
 
   async listRecords(name: string, signal: AbortSignal): Promise<NameRecords> {
     const all = await this.#readRecords(name, signal);
-    const records = all.filter(({ type }) => type === "A" || type === "AAAA");
+    const records = all.filter(isAddress);
     return {
       records: records.map((record) => ({ address: getValue(record), ttl: getTtl(record) })),
       hasCname: all.some(({ type }) => type === "CNAME"),
@@ -66,12 +71,6 @@ export class CloudflareProvider implements DnsProvider {
       return path;
     }
     throw new Error(`Cloudflare has no zone for ${name}: ${permissionsHint}, or ${delegationHint}`);
-  }
-
-  async #findRecords({ type, name, value }: DnsRecord, signal: AbortSignal): Promise<readonly JsonObject[]> {
-    return (await this.#readRecords(name, signal)).filter(
-      (record) => record["type"] === type && getValue(record) === value,
-    );
   }
 
   async #readRecords(name: string, signal: AbortSignal): Promise<readonly JsonObject[]> {
@@ -96,6 +95,14 @@ export class CloudflareProvider implements DnsProvider {
     if (response.status === 429) throw new RateLimitError(message, getRetryAfterMs(response, this.#clock.now()) ?? 0);
     throw new Error(message);
   }
+}
+
+function isSameRecord(found: JsonObject, { type, value }: DnsRecord): boolean {
+  return found["type"] === type && getValue(found) === value;
+}
+
+function isAddress({ type }: JsonObject): boolean {
+  return type === "A" || type === "AAAA";
 }
 
 function getId({ id }: JsonObject): string {

@@ -262,6 +262,17 @@ test("reports a write that the provider accepts without effect", async () => {
   expect(inspect(w1)).toMatchObject({ State: "withdrawing", Message: expect.stringContaining("did not keep") });
 });
 
+test("reports no error if the provider serves a change only shortly after it has accepted it", async () => {
+  const stale = await provider.listRecords(name, new AbortController().signal);
+  vi.spyOn(provider, "listRecords").mockResolvedValueOnce(stale).mockResolvedValueOnce(stale);
+  drain("w1");
+  for (let second = 0; second < 6; second += 1) {
+    await watch(1);
+    expect(inspect(w1).Message ?? "").not.toContain("did not keep");
+  }
+  expect(inspect(w1).State).toBe("withdrawn");
+});
+
 test("reports a CNAME conflict, and writes nothing", async () => {
   vi.spyOn(provider, "listRecords").mockResolvedValue({ records: [], hasCname: true, isProxied: false });
   expect([await watch(310), inspect(w1)?.Message]).toEqual([[], expect.stringContaining("CNAME")]);

@@ -25,6 +25,10 @@ export class NameSync implements Job {
   readonly logFields: { readonly name: string };
   readonly #port: SyncPort;
   #failureCount = 0;
+  /** Kept while it works, because it has looked up the zone, and providers limit the rate of requests. */
+  #provider: DnsProvider | undefined;
+  /** True if the previous run could not read its own change back. */
+  #awaitsChange = false;
   /** The result of the last run that called the provider. Undefined if that run failed. */
   #last:
     | { readonly at: number; readonly settings: Ingress["settings"]; readonly records: NameRecords["records"] }
@@ -57,7 +61,10 @@ export class NameSync implements Job {
       )
         return;
       this.#last = undefined;
+      if (isPeriodic || !isDeepStrictEqual(last?.settings, settings)) this.#provider = undefined;
       const records = await this.#synchronize(signal);
+      this.#awaitsChange = records === undefined;
+      if (records === undefined) return;
       await this.#save(omit(this.#state, ["failure"]), signal);
       // A removed address stays owned until the periodic read, because a deposed leader may still add it.
       const { owned, published } = this.#state;
@@ -96,18 +103,22 @@ export class NameSync implements Job {
     return this.#save({ ...this.#state, owned: [...new Set([...kept, ...current])].sort() }, signal);
   }
 
-  /** Writes and reads back until nothing is left to change. Returns the final records. */
-  async #synchronize(signal: AbortSignal): Promise<NameRecords["records"]> {
-    const provider = this.#port.createProvider(this.#ingress);
+  /** Writes and reads back until nothing is left to change. Returns the final records, or undefined if the next run must read them. */
+  async #synchronize(signal: AbortSignal): Promise<NameRecords["records"] | undefined> {
+    this.#provider ??= this.#port.createProvider(this.#ingress);
+    const provider = this.#provider;
     const applied: RecordChanges[] = [];
     for (;;) {
       const records = await this.#read(provider, signal);
       const changes = this.#plan(records);
       if (isEmpty(changes)) return records;
-      if (applied.some((earlier) => isDeepStrictEqual(earlier, changes)))
+      if (applied.some((earlier) => isDeepStrictEqual(earlier, changes))) {
+        // A server that signs its zone serves a change shortly after it has accepted that change.
+        if (!this.#awaitsChange) return undefined;
         throw new Error(
           "the DNS provider accepted a change, but did not keep it: check that no other tool manages the name",
         );
+      }
       for (const address of changes.removed) await provider.removeRecord(this.#toRecord(address), signal);
       for (const address of changes.added) await provider.addRecord(this.#toRecord(address), signal);
       applied.push(changes);

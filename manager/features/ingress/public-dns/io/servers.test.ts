@@ -119,6 +119,16 @@ describe("Cloudflare", () => {
     expect([...records.values()]).toMatchObject([{ type: "MX" }, { content: w1, proxied: true }]);
   });
 
+  test("keeps a name proxied when it removes the only proxied record", async () => {
+    const { records, provider } = await startMock({ proxied: true });
+    await provider.addRecord(record, signal);
+    await provider.removeRecord({ ...record, value: m1 }, signal);
+    expect([...records.values()]).toEqual([
+      { type: "MX", content: "mail.corp.test" },
+      expect.objectContaining({ content: w1, proxied: true }),
+    ]);
+  });
+
   test("lowers an automatic TTL", async () => {
     const { records, provider } = await startMock({});
     await provider.addRecord({ ...record, value: m1 }, signal);
