@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseDotenv } from "../../client/compose/load/dotenv.ts";
@@ -133,7 +134,14 @@ export function createDataReader(directory: string): (path: string) => string {
 
 function readText(path: string): string | undefined {
   const content = readOptionalFile(path, path);
-  return content && decodeText(content);
+  if (content === undefined) return undefined;
+  const text = decodeText(content);
+  // A damaged character is harmless in a comment, but hard to find in a password.
+  const index = isUtf8(content)
+    ? -1
+    : text.split(/\r\n?|\n/).findIndex((line) => line.split(/(?:^|\s)#/)[0]?.includes("\uFFFD"));
+  if (index >= 0) throw new CliError(`${path}:${index + 1}: the line is not valid UTF-8: save the file as UTF-8`);
+  return text;
 }
 
 /**

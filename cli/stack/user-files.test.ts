@@ -131,6 +131,13 @@ test.each([
   expect(await webService(encode(web("user: $WHO")), { ".env": encode("WHO=me\r\n") })).toMatchObject({ user: "me" });
 });
 
+test("rejects a Latin-1 value in .env, but accepts a Latin-1 comment", async () => {
+  const toEnv = (text: string) => ({ ".env": Buffer.from(text, "latin1") });
+  expect(await webService(web("user: $WHO"), toEnv("# caf\xe9\nWHO=me # caf\xe9\n"))).toMatchObject({ user: "me" });
+  const { exitCode, stderr } = await config(web("user: $WHO"), toEnv("A=1\nWHO=a#caf\xe9\n"));
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(".env:2: the line is not valid UTF-8")]);
+});
+
 test("reads env files with CR line endings", async () => {
   const service = await webService(web("user: $WHO\n    env_file: app.env"), {
     ".env": "A=1\rWHO=me\r",
