@@ -50,8 +50,13 @@ const addAlertSchema = objectSchema<AddAlertBody>(
   { defaults: { URL: "", Format: "" } },
 );
 
+/** Common web servers reject a longer request line. */
+const maxUrlLength = 8_000;
+
 export function parseAlert(call: Call): Pick<Alert, "url" | "format" | "includesLogs"> {
   const { URL: url, Format: input, Logs } = readDocument(addAlertSchema, readJson(call));
+  if (url.length > maxUrlLength)
+    throw new SkeinError("BAD_REQUEST", { reason: `URL: a URL can have at most ${maxUrlLength} characters` });
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
     throw new SkeinError("BAD_REQUEST", {
       reason: `URL: "${url}" is not an HTTP or HTTPS URL such as https://example.com/hook`,

@@ -10,6 +10,7 @@ concurrency: deploy
 
 jobs:
   deploy:
+    # For arm64 servers, use ubuntu-24.04-arm. This runner cannot run their programs during a build.
     runs-on: ubuntu-24.04
     defaults:
       run:
