@@ -148,7 +148,7 @@ function becomeLeader(state: RaftState): void {
  * Returns true if a configuration change is committed but not yet applied. Such a change may have altered the voter
  * set.
  */
-function hasUnappliedChange(state: RaftState): boolean {
+export function hasUnappliedChange(state: RaftState): boolean {
   const { log } = state;
   if (log.applied >= log.committed || log.restoring) return false;
   return log.slice(log.applied + 1, log.committed, Number.POSITIVE_INFINITY).some((entry) => entry.kind === "change");

@@ -1,4 +1,5 @@
 import { fromConfigState } from "./config.ts";
+import { contradictsCommitted, handleContradiction, lacksAcknowledgedEntry } from "./restored-disk.ts";
 import { becomeFollower, type RaftState, send } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, nobody, type SnapshotMark } from "./types.ts";
 
@@ -8,6 +9,10 @@ import { type Append, type Heartbeat, type InstallSnapshot, nobody, type Snapsho
  */
 export function handleAppend(state: RaftState, message: Append): void {
   const { log } = state;
+  if (contradictsCommitted(state, message)) {
+    handleContradiction(state, message);
+    return;
+  }
   if (message.previousIndex < log.committed) {
     acknowledge(state, message.from, log.committed);
     return;
@@ -15,6 +20,7 @@ export function handleAppend(state: RaftState, message: Append): void {
   const previous = { index: message.previousIndex, term: message.previousTerm };
   const last = log.appendAfter(previous, message.entries, message.commit);
   if (last !== undefined) {
+    if (state.conflict?.newerId === state.id) state.conflict = undefined; // This leader has the committed entries.
     acknowledge(state, message.from, last);
     return;
   }
@@ -32,6 +38,8 @@ export function handleAppend(state: RaftState, message: Append): void {
 }
 
 export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
+  state.hasLostEntries = lacksAcknowledgedEntry(state, message);
+  if (state.hasLostEntries) return;
   state.log.commitTo(message.commit);
   const { term, options } = state;
   const promise = options.leaseTicks > 0;

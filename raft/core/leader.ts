@@ -1,4 +1,5 @@
 import { broadcastAppend, broadcastHeartbeat, maybeCommit, sendAppend } from "./replicate.ts";
+import { stepDownIfOutdated } from "./restored-disk.ts";
 import { becomeFollower, getElectionTimeout, type RaftState, sendTimeoutNow } from "./state.ts";
 import type { Progress } from "./tracker/progress.ts";
 import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
@@ -26,7 +27,7 @@ export function tickLeader(state: RaftState): void {
 
 export function handleAppendReply(state: RaftState, reply: AppendReply): void {
   const progress = state.tracker.progress.get(reply.from);
-  if (progress === undefined) return;
+  if (progress === undefined || stepDownIfOutdated(state, reply)) return;
   progress.recentActive = true;
   progress.answeredAt = state.now;
   if (reply.reject) handleRejection(state, progress, reply);

@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 import { toConfigState } from "./config.ts";
-import { campaign } from "./election.ts";
+import { campaign, hasUnappliedChange } from "./election.ts";
 import { totalPayloadBytes } from "./entry.ts";
 import {
   getReadIndexForMember,
@@ -15,12 +15,14 @@ import {
 import { propose } from "./propose.ts";
 import { appliedTo, applyChange } from "./reconfigure.ts";
 import {
+  becomeFollower,
   createRaftState,
   getCampaignTimeout,
   getHardState,
   getSoftState,
   isBoundByLease,
   isPromotable,
+  isSoleVoter,
   type RaftState,
 } from "./state.ts";
 import { step } from "./step.ts";
@@ -31,6 +33,7 @@ import {
   type CoreOptions,
   type Entry,
   type HardState,
+  type LogConflict,
   type Message,
   nobody,
   type Proposal,
@@ -99,7 +102,7 @@ export class RaftCore {
   step(message: Message, now = this.#state.now): "stepped" | "unknown-peer" {
     this.#state.now = Math.max(this.#state.now, now);
     if (isResponse(message) && !this.#state.tracker.progress.has(message.from)) return "unknown-peer";
-    step(this.#state, message);
+    if (!this.#state.hasLostEntries) step(this.#state, message);
     return "stepped";
   }
 
@@ -110,6 +113,19 @@ export class RaftCore {
   campaign(): void {
     if (isBoundByLease(this.#state) && !this.#state.tracker.singleton) return;
     campaign(this.#state, this.#state.options.preVote ? "pre-election" : "election");
+  }
+
+  /**
+   * Raises the term by a random `count` if this member is a sole voter with learners. Call this after a start. If the
+   * member's disk was restored, it would otherwise reuse a term, and its learners could not distinguish its new entries
+   * from the lost entries. Returns false if the call must be repeated, because the configuration is not known yet.
+   */
+  skipTerms(count: number): boolean {
+    const state = this.#state;
+    if (hasUnappliedChange(state)) return false;
+    if (state.role === "follower" && isSoleVoter(state) && state.tracker.config.learners.size > 0)
+      becomeFollower(state, { term: state.term + count, leader: nobody });
+    return true;
   }
 
   /** Appends all the proposals or none of them. */
@@ -301,6 +317,16 @@ export class RaftCore {
   /** Term, vote and commit index. */
   get hard(): HardState {
     return getHardState(this.#state);
+  }
+
+  /** Whether this member's log is outdated, so that it must be replaced. It then no longer responds or votes. */
+  get hasLostEntries(): boolean {
+    return this.#state.hasLostEntries;
+  }
+
+  /** The conflict that this member is part of, if any. */
+  get conflict(): LogConflict | undefined {
+    return this.#state.conflict;
   }
 
   /** The configuration in effect. */

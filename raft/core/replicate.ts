@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 import { totalPayloadBytes } from "./entry.ts";
-import { type RaftState, send } from "./state.ts";
+import { isSoleVoter, type RaftState, send } from "./state.ts";
 import type { Progress } from "./tracker/progress.ts";
 import type { Entry, Proposal } from "./types.ts";
 
@@ -57,7 +57,17 @@ export function sendAppend(
   const entries = isWindowFull ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);
   if (entries.length === 0 && !target.evenIfEmpty) return false;
   const commit = state.log.committed;
-  send(state, { kind: "append", from: state.id, to, term: state.term, previousIndex, previousTerm, entries, commit });
+  send(state, {
+    kind: "append",
+    from: state.id,
+    to,
+    term: state.term,
+    previousIndex,
+    previousTerm,
+    entries,
+    commit,
+    ...(isSoleVoter(state) && { isSoleVoter: true }),
+  });
   progress.sentEntries(entries.length, totalPayloadBytes(entries));
   progress.sentCommit(commit);
   return true;
@@ -70,7 +80,16 @@ export function broadcastHeartbeat(state: RaftState): void {
     // Cap the commit index at the match index, because the follower's entries after that index may come from another
     // leader.
     const commit = Math.min(progress.match, state.log.committed);
-    send(state, { kind: "heartbeat", from: state.id, to: id, term: state.term, commit, read: state.reads.newest });
+    const commitTerm = state.log.term(commit);
+    const heartbeat = {
+      kind: "heartbeat",
+      from: state.id,
+      to: id,
+      term: state.term,
+      commit,
+      read: state.reads.newest,
+    } as const;
+    send(state, commitTerm ? { ...heartbeat, commitTerm } : heartbeat);
     progress.sentCommit(commit);
   });
 }

@@ -7,6 +7,7 @@ import { ProgressTracker } from "./tracker/tracker.ts";
 import {
   type CoreOptions,
   type HardState,
+  type LogConflict,
   type Message,
   nobody,
   type ReadPoint,
@@ -29,6 +30,10 @@ export interface RaftState {
   now: number;
   /** False while this member must not become leader, because its disk is full or it was removed. */
   electable: boolean;
+  /** Set for good when this member finds that its log is outdated while there is a leader. It then ignores all input. */
+  hasLostEntries: boolean;
+  /** The outdated member of a conflict is not electable until it restarts. */
+  conflict: LogConflict | undefined;
   electionElapsed: number;
   heartbeatElapsed: number;
   /**
@@ -81,6 +86,8 @@ export function createRaftState(options: CoreOptions, saved: SavedState): RaftSt
     role: "follower",
     now: 0,
     electable: true,
+    hasLostEntries: false,
+    conflict: undefined,
     electionElapsed: 0,
     heartbeatElapsed: 0,
     promiseElapsed: 0,
@@ -189,9 +196,13 @@ export function getCampaignTimeout(state: RaftState, randomizedTimeout: number):
   return state.role === "follower" ? randomizedTimeout * state.adaptiveTimeout.factor(state.now) : randomizedTimeout;
 }
 
+export function isSoleVoter({ id, tracker }: RaftState): boolean {
+  return tracker.singleton && tracker.config.incoming.has(id);
+}
+
 /** Returns true if this member can become leader: it is an electable voter and is not restoring a snapshot. */
 export function isPromotable(state: RaftState): boolean {
-  if (!state.electable) return false;
+  if (!state.electable || state.hasLostEntries || state.conflict?.outdatedId === state.id) return false;
   const progress = state.tracker.progress.get(state.id);
   return progress !== undefined && !progress.learner && !state.log.restoring;
 }

@@ -78,6 +78,8 @@ interface Addressed {
  */
 export interface Append extends Addressed {
   readonly kind: "append";
+  /** Set if the leader is the only voter. */
+  readonly isSoleVoter?: true;
   readonly previousIndex: number;
   readonly previousTerm: number;
   readonly entries: readonly Entry[];
@@ -94,12 +96,24 @@ export interface AppendReply extends Addressed {
   readonly reject: boolean;
   readonly hintIndex: number;
   readonly hintTerm: number;
+  /** Set on a rejection if the leader lacks an entry that the sender has committed. See restored-disk.ts. */
+  readonly isAhead?: true;
+}
+
+/** Two members whose committed entries contradict each other, because a disk was restored from an older copy. */
+export interface LogConflict {
+  /** The member that was elected although it lacks committed entries. */
+  readonly outdatedId: number;
+  /** The member that has those entries. */
+  readonly newerId: number;
 }
 
 /** `read` is the sequence number of the newest pending read or heartbeat round, or 0. The reply echoes this number. */
 export interface Heartbeat extends Addressed {
   readonly kind: "heartbeat";
   readonly commit: number;
+  /** The term of the entry at `commit`. Absent if the leader has compacted that entry. */
+  readonly commitTerm?: number;
   readonly read: number;
 }
 

@@ -160,6 +160,17 @@ const recoveryAdvice =
   "directory and rejoin it with a new ID; the other members store every acknowledged entry. If those members are permanently " +
   "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";
 
+/** This member has lost entries that it had acknowledged, because its directory was restored from an older copy. */
+export class LogOutdatedError extends RaftError {
+  constructor(directory: string) {
+    super(
+      "LOG_OUTDATED",
+      `the log in ${directory} is older than what this member has acknowledged, so it was probably restored from a ` +
+        "copy. Remove this member from the cluster, and rejoin it with a new ID and an empty directory.",
+    );
+  }
+}
+
 /** A file is encrypted with a key that the caller did not provide. The file itself may be intact. */
 export class KeyMissingError extends RaftError {
   readonly file: string;

@@ -151,7 +151,7 @@ export interface RaftOptions {
   /** Overrides the file system, for tests and benchmarks. */
   readonly files?: FileLayer;
   /**
-   * Called when the member must stop because the disk failed or the state machine threw an error. The process should
+   * Called when the member must stop because the disk failed, its log is outdated or the state machine threw an error. The process should
    * then exit.
    */
   readonly onFatal: (error: Error) => void;
@@ -205,6 +205,11 @@ export interface RaftStatus {
   readonly matchIndexes?: Readonly<Record<number, number>>;
   /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */
   readonly diskFull: boolean;
+  /**
+   * Set on two members if the first was elected although it lacks entries that the second has committed, because a
+   * quorum was restored from older copies. The outdated member steps down, and is not elected again until it restarts.
+   */
+  readonly conflict?: { readonly outdatedId: number; readonly newerId: number };
 }
 
 /** Options for all asynchronous calls. */

@@ -33,7 +33,7 @@ export function createCore(id: number, config: Partial<ConfigState>, options: Pa
  * are left.
  */
 export class CoreNetwork {
-  readonly cores: ReadonlyMap<number, RaftCore>;
+  readonly cores: Map<number, RaftCore>;
   readonly applied = new Map<number, Entry[]>();
   readonly reads: { readonly member: number; readonly id: number; readonly index: number }[] = [];
   readonly seen: Message[] = [];
@@ -48,6 +48,25 @@ export class CoreNetwork {
     const core = this.cores.get(id);
     if (core === undefined) throw new Error(`member ${id} not found`);
     return core;
+  }
+
+  /** Copies a member's disk, and returns a function that restarts the member from that copy. */
+  copyDisk(id: number): () => void {
+    const core = this.core(id);
+    const { hard, config, appliedIndex: applied } = core;
+    const saved = {
+      hard,
+      config,
+      applied,
+      base: { index: 1, term: 1 },
+      entries: core.entriesFrom(2),
+      snapshot: undefined,
+    };
+    const appliedEntries = this.applied.get(id) ?? [];
+    return () => {
+      this.cores.set(id, new RaftCore({ ...coreOptionsForTests, id }, saved));
+      this.applied.set(id, appliedEntries);
+    };
   }
 
   /** Makes `id` campaign, and delivers all resulting messages. */

@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { isNonBindingMessage } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, Message, Ready } from "../../core/types.ts";
@@ -7,6 +8,7 @@ import {
   ChangeInvalidError,
   ChangePendingError,
   DiskFullError,
+  LogOutdatedError,
   NotLeaderError,
   OutcomeUnknownError,
   ProposalTooLargeError,
@@ -46,6 +48,9 @@ import { ReadQueue } from "./reads.ts";
 import { IterationScheduler } from "./scheduler.ts";
 import { Ticker } from "./ticker.ts";
 
+/** Terms have 48 bits, which is enough for 250 million restarts. */
+const maxSkippedTerms = 2 ** 20;
+
 /**
  * Drives the RaftCore: feeds it ticks, messages and proposals, and performs the effects in the order that Ready
  * requires. Each iteration processes all input since the previous iteration, so that many proposals share one write,
@@ -78,6 +83,7 @@ export class Driver implements RaftNode {
   readonly #fastElection = new FastElection();
   readonly #hungDisk = new HungDiskDetector();
   #isStopped = false;
+  #hasSkippedTerms = false;
   readonly #stopController = new AbortController();
   readonly stopping: AbortSignal = this.#stopController.signal;
 
@@ -162,6 +168,7 @@ export class Driver implements RaftNode {
       }),
       ...(role === "leader" && { matchIndexes: this.#getMatchIndexes() }),
       diskFull: this.#disk.full,
+      ...(this.#core.conflict && { conflict: this.#core.conflict }),
     };
   }
 
@@ -308,6 +315,7 @@ export class Driver implements RaftNode {
     if (this.#isStopped) return;
     try {
       action();
+      if (this.#core.hasLostEntries) throw new LogOutdatedError(this.settings.directory);
     } catch (error) {
       this.fail(error);
     }
@@ -324,6 +332,7 @@ export class Driver implements RaftNode {
         this.#submit();
       }
       this.#peers.flush();
+      this.#hasSkippedTerms ||= this.#core.skipTerms(randomInt(maxSkippedTerms));
       if (this.#core.hasReady()) this.#scheduler.scheduleNext();
       this.#snapshotManager.takeIfDue();
       if (this.#removalNotifier.isDue && this.#core.soft.role !== "leader") this.#notifyRemoval();

@@ -41,15 +41,18 @@ function bodyToWire(message: OutgoingMessage): raft.Message.$Properties {
   const { term } = message;
   switch (message.kind) {
     case "append": {
-      const { previousIndex, previousTerm, commit } = message;
-      return { term, append: { previousIndex, previousTerm, commit, entries: message.entries.map(entryToWire) } };
+      const { previousIndex, previousTerm, commit, isSoleVoter = false } = message;
+      return {
+        term,
+        append: { previousIndex, previousTerm, commit, isSoleVoter, entries: message.entries.map(entryToWire) },
+      };
     }
     case "append-reply": {
-      const { index, reject, hintIndex, hintTerm } = message;
-      return { term, appendReply: { index, reject, hintIndex, hintTerm } };
+      const { index, reject, hintIndex, hintTerm, isAhead = false } = message;
+      return { term, appendReply: { index, reject, hintIndex, hintTerm, isAhead } };
     }
     case "heartbeat":
-      return { term, heartbeat: { commit: message.commit, read: message.read } };
+      return { term, heartbeat: { commit: message.commit, read: message.read, commitTerm: message.commitTerm ?? 0 } };
     case "heartbeat-reply":
       return { term, heartbeatReply: { read: message.read, promise: message.promise } };
     case "vote":
@@ -80,16 +83,32 @@ export function fromWire(wire: raft.Message.$Shape, route: Route): Message | und
       previousIndex,
       previousTerm: toNumber(wire.append.previousTerm),
       commit: toNumber(wire.append.commit),
+      ...(wire.append.isSoleVoter && { isSoleVoter: true }),
       entries: (wire.append.entries ?? []).map((entry, offset) => entryFromWire(entry, previousIndex + 1 + offset)),
     };
   }
   if (wire.appendReply) {
-    const { index, reject, hintIndex, hintTerm } = wire.appendReply;
+    const { index, reject, hintIndex, hintTerm, isAhead } = wire.appendReply;
     const hint = { hintIndex: toNumber(hintIndex), hintTerm: toNumber(hintTerm) };
-    return { kind: "append-reply", ...at, index: toNumber(index), reject: reject ?? false, ...hint };
+    return {
+      kind: "append-reply",
+      ...at,
+      index: toNumber(index),
+      reject: reject ?? false,
+      ...hint,
+      ...(isAhead && { isAhead }),
+    };
   }
   if (wire.heartbeat) {
-    return { kind: "heartbeat", ...at, commit: toNumber(wire.heartbeat.commit), read: toNumber(wire.heartbeat.read) };
+    const { commit, read } = wire.heartbeat;
+    const commitTerm = toNumber(wire.heartbeat.commitTerm);
+    return {
+      kind: "heartbeat",
+      ...at,
+      commit: toNumber(commit),
+      read: toNumber(read),
+      ...(commitTerm > 0 && { commitTerm }),
+    };
   }
   if (wire.heartbeatReply) {
     const { read, promise } = wire.heartbeatReply;

@@ -532,6 +532,9 @@ export namespace raft {
         /** Append entries. */
         entries: raft.Entry.$Properties[];
 
+        /** Append isSoleVoter. */
+        isSoleVoter: boolean;
+
         /**
          * Creates a new Append instance using the specified properties.
          * @param [properties] Properties to set
@@ -628,6 +631,9 @@ export namespace raft {
             /** Append entries */
             entries?: (raft.Entry.$Properties[]|null);
 
+            /** Append isSoleVoter */
+            isSoleVoter?: (boolean|null);
+
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
         }
@@ -638,6 +644,7 @@ export namespace raft {
           previousTerm?: number|null;
           commit?: number|null;
           entries?: raft.Entry.$Shape[]|null;
+          isSoleVoter?: boolean|null;
           $unknowns?: Uint8Array[];
         };
     }
@@ -672,6 +679,9 @@ export namespace raft {
 
         /** AppendReply hintTerm. */
         hintTerm: number;
+
+        /** AppendReply isAhead. */
+        isAhead: boolean;
 
         /**
          * Creates a new AppendReply instance using the specified properties.
@@ -769,6 +779,9 @@ export namespace raft {
             /** AppendReply hintTerm */
             hintTerm?: (number|null);
 
+            /** AppendReply isAhead */
+            isAhead?: (boolean|null);
+
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
         }
@@ -801,6 +814,9 @@ export namespace raft {
 
         /** Heartbeat read. */
         read: number;
+
+        /** Heartbeat commitTerm. */
+        commitTerm: number;
 
         /**
          * Creates a new Heartbeat instance using the specified properties.
@@ -891,6 +907,9 @@ export namespace raft {
 
             /** Heartbeat read */
             read?: (number|null);
+
+            /** Heartbeat commitTerm */
+            commitTerm?: (number|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

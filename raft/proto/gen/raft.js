@@ -1364,6 +1364,7 @@ export const raft = $root.raft = (() => {
          * @property {number|null} [previousTerm] Append previousTerm
          * @property {number|null} [commit] Append commit
          * @property {Array.<raft.Entry.$Properties>|null} [entries] Append entries
+         * @property {boolean|null} [isSoleVoter] Append isSoleVoter
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
 
@@ -1382,6 +1383,7 @@ export const raft = $root.raft = (() => {
          *   previousTerm?: number|null;
          *   commit?: number|null;
          *   entries?: Array.<raft.Entry.$Shape>|null;
+         *   isSoleVoter?: boolean|null;
          *   $unknowns?: Array.<Uint8Array>;
          * }} raft.Append.$Shape
          */
@@ -1435,6 +1437,14 @@ export const raft = $root.raft = (() => {
         Append.prototype.entries = $util.emptyArray;
 
         /**
+         * Append isSoleVoter.
+         * @member {boolean} isSoleVoter
+         * @memberof raft.Append
+         * @instance
+         */
+        Append.prototype.isSoleVoter = false;
+
+        /**
          * Creates a new Append instance using the specified properties.
          * @function create
          * @memberof raft.Append
@@ -1475,6 +1485,8 @@ export const raft = $root.raft = (() => {
             if (message.entries != null && message.entries.length)
                 for (let i = 0; i < message.entries.length; ++i)
                     $root.raft.Entry.encode(message.entries[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+            if (message.isSoleVoter != null && $Object.hasOwnProperty.call(message, "isSoleVoter") && message.isSoleVoter !== false)
+                writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isSoleVoter);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -1567,6 +1579,15 @@ export const raft = $root.raft = (() => {
                         message.entries.push($root.raft.Entry.decode(reader, reader.size(), $undefined, _depth + 1));
                         continue;
                     }
+                case 5: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isSoleVoter = value;
+                        else
+                            delete message.isSoleVoter;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -1633,6 +1654,9 @@ export const raft = $root.raft = (() => {
                         return "entries." + error;
                 }
             }
+            if (message.isSoleVoter != null && $Object.hasOwnProperty.call(message, "isSoleVoter"))
+                if (typeof message.isSoleVoter !== "boolean")
+                    return "isSoleVoter: boolean expected";
             return null;
         };
 
@@ -1694,6 +1718,9 @@ export const raft = $root.raft = (() => {
                     message.entries[i] = $root.raft.Entry.fromObject(object.entries[i], _depth + 1);
                 }
             }
+            if (object.isSoleVoter != null)
+                if (object.isSoleVoter)
+                    message.isSoleVoter = $Boolean(object.isSoleVoter);
             return message;
         };
 
@@ -1732,6 +1759,7 @@ export const raft = $root.raft = (() => {
                     object.commit = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                 } else
                     object.commit = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                object.isSoleVoter = false;
             }
             if (message.previousIndex != null && $Object.hasOwnProperty.call(message, "previousIndex"))
                 if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
@@ -1759,6 +1787,8 @@ export const raft = $root.raft = (() => {
                 for (let j = 0; j < message.entries.length; ++j)
                     object.entries[j] = $root.raft.Entry.toObject(message.entries[j], options, _depth + 1);
             }
+            if (message.isSoleVoter != null && $Object.hasOwnProperty.call(message, "isSoleVoter"))
+                object.isSoleVoter = message.isSoleVoter;
             return object;
         };
 
@@ -1799,6 +1829,7 @@ export const raft = $root.raft = (() => {
          * @property {boolean|null} [reject] AppendReply reject
          * @property {number|null} [hintIndex] AppendReply hintIndex
          * @property {number|null} [hintTerm] AppendReply hintTerm
+         * @property {boolean|null} [isAhead] AppendReply isAhead
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
 
@@ -1863,6 +1894,14 @@ export const raft = $root.raft = (() => {
         AppendReply.prototype.hintTerm = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
         /**
+         * AppendReply isAhead.
+         * @member {boolean} isAhead
+         * @memberof raft.AppendReply
+         * @instance
+         */
+        AppendReply.prototype.isAhead = false;
+
+        /**
          * Creates a new AppendReply instance using the specified properties.
          * @function create
          * @memberof raft.AppendReply
@@ -1902,6 +1941,8 @@ export const raft = $root.raft = (() => {
                 writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.hintIndex);
             if (message.hintTerm != null && $Object.hasOwnProperty.call(message, "hintTerm") && (typeof message.hintTerm === "object" ? message.hintTerm.low || message.hintTerm.high : message.hintTerm !== 0))
                 writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.hintTerm);
+            if (message.isAhead != null && $Object.hasOwnProperty.call(message, "isAhead") && message.isAhead !== false)
+                writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isAhead);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -1995,6 +2036,15 @@ export const raft = $root.raft = (() => {
                             delete message.hintTerm;
                         continue;
                     }
+                case 5: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isAhead = value;
+                        else
+                            delete message.isAhead;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -2055,6 +2105,9 @@ export const raft = $root.raft = (() => {
             if (message.hintTerm != null && $Object.hasOwnProperty.call(message, "hintTerm"))
                 if (!$util.isInteger(message.hintTerm) && !(message.hintTerm && $util.isInteger(message.hintTerm.low) && $util.isInteger(message.hintTerm.high)))
                     return "hintTerm: integer|Long expected";
+            if (message.isAhead != null && $Object.hasOwnProperty.call(message, "isAhead"))
+                if (typeof message.isAhead !== "boolean")
+                    return "isAhead: boolean expected";
             return null;
         };
 
@@ -2109,6 +2162,9 @@ export const raft = $root.raft = (() => {
                         message.hintTerm = object.hintTerm;
                     else if (typeof object.hintTerm === "object")
                         message.hintTerm = new $util.LongBits(object.hintTerm.low >>> 0, object.hintTerm.high >>> 0).toNumber(true);
+            if (object.isAhead != null)
+                if (object.isAhead)
+                    message.isAhead = $Boolean(object.isAhead);
             return message;
         };
 
@@ -2146,6 +2202,7 @@ export const raft = $root.raft = (() => {
                     object.hintTerm = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                 } else
                     object.hintTerm = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                object.isAhead = false;
             }
             if (message.index != null && $Object.hasOwnProperty.call(message, "index"))
                 if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
@@ -2170,6 +2227,8 @@ export const raft = $root.raft = (() => {
                     object.hintTerm = options.longs === $String ? $String(message.hintTerm) : message.hintTerm;
                 else
                     object.hintTerm = options.longs === $String ? $util.Long.prototype.toString.call(message.hintTerm) : options.longs === $Number ? new $util.LongBits(message.hintTerm.low >>> 0, message.hintTerm.high >>> 0).toNumber(true) : message.hintTerm;
+            if (message.isAhead != null && $Object.hasOwnProperty.call(message, "isAhead"))
+                object.isAhead = message.isAhead;
             return object;
         };
 
@@ -2208,6 +2267,7 @@ export const raft = $root.raft = (() => {
          * @typedef {Object} raft.Heartbeat.$Properties
          * @property {number|null} [commit] Heartbeat commit
          * @property {number|null} [read] Heartbeat read
+         * @property {number|null} [commitTerm] Heartbeat commitTerm
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
 
@@ -2256,6 +2316,14 @@ export const raft = $root.raft = (() => {
         Heartbeat.prototype.read = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
         /**
+         * Heartbeat commitTerm.
+         * @member {number} commitTerm
+         * @memberof raft.Heartbeat
+         * @instance
+         */
+        Heartbeat.prototype.commitTerm = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+        /**
          * Creates a new Heartbeat instance using the specified properties.
          * @function create
          * @memberof raft.Heartbeat
@@ -2291,6 +2359,8 @@ export const raft = $root.raft = (() => {
                 writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.commit);
             if (message.read != null && $Object.hasOwnProperty.call(message, "read") && (typeof message.read === "object" ? message.read.low || message.read.high : message.read !== 0))
                 writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.read);
+            if (message.commitTerm != null && $Object.hasOwnProperty.call(message, "commitTerm") && (typeof message.commitTerm === "object" ? message.commitTerm.low || message.commitTerm.high : message.commitTerm !== 0))
+                writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.commitTerm);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -2366,6 +2436,15 @@ export const raft = $root.raft = (() => {
                             delete message.read;
                         continue;
                     }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.commitTerm = value;
+                        else
+                            delete message.commitTerm;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -2420,6 +2499,9 @@ export const raft = $root.raft = (() => {
             if (message.read != null && $Object.hasOwnProperty.call(message, "read"))
                 if (!$util.isInteger(message.read) && !(message.read && $util.isInteger(message.read.low) && $util.isInteger(message.read.high)))
                     return "read: integer|Long expected";
+            if (message.commitTerm != null && $Object.hasOwnProperty.call(message, "commitTerm"))
+                if (!$util.isInteger(message.commitTerm) && !(message.commitTerm && $util.isInteger(message.commitTerm.low) && $util.isInteger(message.commitTerm.high)))
+                    return "commitTerm: integer|Long expected";
             return null;
         };
 
@@ -2461,6 +2543,16 @@ export const raft = $root.raft = (() => {
                         message.read = object.read;
                     else if (typeof object.read === "object")
                         message.read = new $util.LongBits(object.read.low >>> 0, object.read.high >>> 0).toNumber(true);
+            if (object.commitTerm != null)
+                if (typeof object.commitTerm === "object" ? object.commitTerm.low || object.commitTerm.high : $Number(object.commitTerm) !== 0)
+                    if ($util.Long)
+                        message.commitTerm = $util.Long.fromValue(object.commitTerm, true);
+                    else if (typeof object.commitTerm === "string")
+                        message.commitTerm = $parseInt(object.commitTerm, 10);
+                    else if (typeof object.commitTerm === "number")
+                        message.commitTerm = object.commitTerm;
+                    else if (typeof object.commitTerm === "object")
+                        message.commitTerm = new $util.LongBits(object.commitTerm.low >>> 0, object.commitTerm.high >>> 0).toNumber(true);
             return message;
         };
 
@@ -2492,6 +2584,11 @@ export const raft = $root.raft = (() => {
                     object.read = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                 } else
                     object.read = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                if ($util.Long) {
+                    let long = new $util.Long(0, 0, true);
+                    object.commitTerm = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                } else
+                    object.commitTerm = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
             }
             if (message.commit != null && $Object.hasOwnProperty.call(message, "commit"))
                 if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
@@ -2507,6 +2604,13 @@ export const raft = $root.raft = (() => {
                     object.read = options.longs === $String ? $String(message.read) : message.read;
                 else
                     object.read = options.longs === $String ? $util.Long.prototype.toString.call(message.read) : options.longs === $Number ? new $util.LongBits(message.read.low >>> 0, message.read.high >>> 0).toNumber(true) : message.read;
+            if (message.commitTerm != null && $Object.hasOwnProperty.call(message, "commitTerm"))
+                if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                    object.commitTerm = typeof message.commitTerm === "number" ? $BigInt(message.commitTerm) : $util.Long.fromBits(message.commitTerm.low >>> 0, message.commitTerm.high >>> 0, true).toBigInt();
+                else if (typeof message.commitTerm === "number")
+                    object.commitTerm = options.longs === $String ? $String(message.commitTerm) : message.commitTerm;
+                else
+                    object.commitTerm = options.longs === $String ? $util.Long.prototype.toString.call(message.commitTerm) : options.longs === $Number ? new $util.LongBits(message.commitTerm.low >>> 0, message.commitTerm.high >>> 0).toNumber(true) : message.commitTerm;
             return object;
         };
 

@@ -44,6 +44,28 @@ export class Disk {
   failures = 0;
   #syncMs = { low: 1, high: 5 };
 
+  /** The content that a restore has replaced. The checks count it as stored, because the member has acknowledged it. */
+  #lost: Disk | undefined;
+
+  /** Returns what a snapshot of the block device would contain at this moment. */
+  copy(random: Random): Disk {
+    const copyFile = (file: LogFile): LogFile =>
+      Object.assign(new LogFile(file.sequence, 0), file, { bytes: Buffer.from(file.bytes) });
+    const copy = Object.assign(new Disk(), {
+      files: this.files.map(copyFile),
+      removed: this.removed.map(copyFile),
+      snapshot: this.snapshot,
+    });
+    copy.failPower(random);
+    return copy;
+  }
+
+  /** Replaces the content with a copy. The member's host must be off. */
+  restore({ files, snapshot }: Disk): void {
+    this.#lost = Object.assign(new Disk(), { snapshot: this.snapshot, durable: this.durable });
+    Object.assign(this, { files, snapshot, removed: [], durable: new DurableLog() });
+  }
+
   setSyncLatency(range: { readonly low: number; readonly high: number }): void {
     this.#syncMs = range;
   }
@@ -70,7 +92,11 @@ export class Disk {
 
   /** Returns true if the entry, or a snapshot that includes the entry, would survive a power failure. */
   has(index: number, term: number): boolean {
-    return (this.snapshot?.mark.index ?? 0) >= index || this.durable.termAt(index) === term;
+    return (
+      (this.snapshot?.mark.index ?? 0) >= index ||
+      this.durable.termAt(index) === term ||
+      this.#lost?.has(index, term) === true
+    );
   }
 
   /**
