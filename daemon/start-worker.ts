@@ -86,6 +86,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       leader: context.leader,
       credentials: context.credentials,
       connectChannel: context.connectChannel,
+      readMemoryOnlyItems: context.readMemoryOnlyItems,
       describe: async () => {
         const identity = context.identity();
         const tls = await readTlsDescription(identity.root); // Parse the TLS details first, and build the description afterwards, because the node's key may change during the `await`.

@@ -52,6 +52,8 @@ export interface TaskContext {
   readonly stop?: StopProgress;
   /** True if the host or the engine has stopped the container, until the task resumes. */
   readonly wasInterrupted?: boolean;
+  /** True if a reboot has deleted the secret files of an interrupted task, and the node has the secrets. */
+  readonly canRestoreFiles?: boolean;
   readonly healthProbe?: HealthProbe;
   /** True if the node has a leader, and has received the assignments of the current session. */
   readonly hasLeader?: boolean;
@@ -100,6 +102,8 @@ export type Step =
   | { readonly do: "restart" }
   /** Start the container of an interrupted task again. */
   | { readonly do: "resume" }
+  /** Restore what the container of an interrupted task needs, so that an operator can start it. */
+  | { readonly do: "restoreFiles" }
   /** Run the container's health check once. */
   | { readonly do: "probe" }
   /** Wait until the container listens on these ports, up to a timeout. */
@@ -234,6 +238,7 @@ function stepInterrupted(context: TaskContext, item: TaskItem, now: MonotonicTim
   // A single server has no leader while its Raft log is full, and no other node can have taken over.
   const terms = context.fullDisk?.isOnlyNode === true ? withoutBlocker(item) : item;
   const decision = decideResume(terms, hasLeader === true ? "present" : now < graceEnd ? "pending" : "absent");
+  if ("restartRefusal" in decision && context.canRestoreFiles === true && path.ready) return { do: "restoreFiles" };
   if (decision.do === "wait") return { ...decision, until: now < graceEnd ? graceEnd : never };
   if (decision.do === "fail") return { do: "report", report: buildInterruptionReport(context) };
   return path.ready ? { do: "resume" } : waitForDataPlane(context, now);

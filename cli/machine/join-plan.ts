@@ -1,5 +1,5 @@
+import { findNoVoteProblem } from "../../base/voter-label.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
-import { findNoVoteProblem } from "../../model/node/voter.ts";
 import { findNoVoteVersionProblem } from "../node/compat/no-vote.ts";
 import {
   chooseAddresses,

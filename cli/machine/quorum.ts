@@ -1,5 +1,5 @@
+import { declinesVote } from "../../base/voter-label.ts";
 import type { Node } from "../../model/api/responses.ts";
-import { declinesVote } from "../../model/node/voter.ts";
 import { boolFlag } from "../flag.ts";
 import { getNodeName, isManager, isReachable, isVoter } from "./cluster.ts";
 
@@ -47,7 +47,7 @@ export function withManagersMarkedReachable(nodes: readonly Node[], recovering: 
 }
 
 export function hasNoVoteLabel({ Spec }: Node): boolean {
-  return Spec.Role === "manager" && declinesVote({ Labels: Spec.Labels ?? {} });
+  return Spec.Role === "manager" && declinesVote(Spec);
 }
 
 /** `hasNonVoter` is true if one of the managers declines its vote. */

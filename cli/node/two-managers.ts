@@ -1,7 +1,7 @@
 import { checkTwoManagers, chooseNodeArgument } from "../../base/node-advice.ts";
+import { declinesVote } from "../../base/voter-label.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
-import { declinesVote } from "../../model/node/voter.ts";
 import type { Context } from "../command.ts";
 
 /** Prints a warning on standard error if the cluster has exactly two managers that both vote. */
@@ -12,7 +12,7 @@ export async function warnAboutTwoManagers({ api, terminal }: Pick<Context, "api
     nodes.map(({ ID, Description, Spec, Status, CreatedAt }) => ({
       name: chooseNodeArgument(ID, Description.Hostname ?? "", hostnames),
       isManager: Spec.Role === "manager",
-      declinesVote: declinesVote({ Labels: Spec.Labels ?? {} }),
+      declinesVote: declinesVote(Spec),
       isReady: Status.State === "ready",
       createdAt: Date.parse(CreatedAt),
     })),

@@ -6,6 +6,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import type { SeedCommand } from "../../model/cluster/command.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
+import type { AssignmentItem } from "../../model/task/assignment.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
@@ -13,6 +14,7 @@ import { RaftError } from "../../raft/io/errors.ts";
 import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
 import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types.ts";
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, PresumedLeader } from "../api/backend.ts";
+import { listMemoryOnlyItems } from "../assign/local-items.ts";
 import { createAccessInterceptor } from "../authz/node-rpc.ts";
 import type { ManagerFeature } from "../features/feature.ts";
 import { loadManagerFeatures } from "../features/registry.ts";
@@ -22,6 +24,7 @@ import { StatusChanges } from "./forwarding/status-changes.ts";
 import { Leader } from "./leader/leader.ts";
 import { describeFullManagers, isQuorumBlockedByFullDisks } from "./membership/full-disks.ts";
 import { type GenerationClaim, GenerationGuard } from "./membership/generation-guard.ts";
+import { describeLogConflict, waitForLearners } from "./membership/log-conflict.ts";
 import type { ManagerMonitor, MonitorPort } from "./monitor.ts";
 import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
@@ -299,7 +302,9 @@ export class Manager {
       AbortSignal.timeout(this.#getRemainingTimeoutMs()),
     ]);
     for (;;) {
-      if (timeout.aborted || isQuorumBlockedByFullDisks(this.raft.status())) throw this.#createNoLeaderError(signal);
+      const status = this.raft.status();
+      const needsOperator = isQuorumBlockedByFullDisks(status) || status.conflict !== undefined;
+      if (timeout.aborted || needsOperator) throw this.#createNoLeaderError(signal);
       await this.#statusChanges.next(timeout);
       const access = await this.#tryAccess(timeout);
       if (access !== undefined) return access;
@@ -398,6 +403,13 @@ export class Manager {
     return this.#leader?.openChannel(node, request, signal) ?? this.#forwarder.openChannel(node, request, signal);
   }
 
+  /** Returns this node's secrets and proxy files according to the local state, which needs no leader. */
+  async readMemoryOnlyItems(): Promise<readonly AssignmentItem[]> {
+    // A manager that stops in the meantime returns the items that it has.
+    await this.raft.applied(this.raft.status().commitIndex).catch(() => undefined);
+    return listMemoryOnlyItems(this.store.state, this.features, this.self);
+  }
+
   /** Handles the claim of an authenticated manager. A follower leaves the decision to its leader. */
   receiveClaim(claim: GenerationClaim): void {
     if (this.#leader?.loop.isCaughtUp ?? !this.hasLeader) this.generations.receive(claim);
@@ -439,7 +451,11 @@ export class Manager {
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
     const mayLead = status.role === "leader" && this.#replacedBy === undefined;
     if (mayLead && this.#leader === undefined) this.#startLeading(leaderlessMs);
-    if (status.role !== "leader" && this.#leader !== undefined) this.#stopLeading(status.leaderAddress);
+    if (status.role !== "leader" && this.#leader !== undefined) {
+      const conflict = describeLogConflict(status, this.store.state);
+      if (conflict !== undefined) this.#options.log("error", conflict.text, {});
+      this.#stopLeading(status.leaderAddress);
+    }
     this.#leader?.checkManagers();
     this.#statusChanges.notify();
   }
@@ -478,12 +494,12 @@ export class Manager {
 
   /**
    * Starts the leader's components. The first leader since this manager's start may have been replaced while its host
-   * was off, so it tries to reach the other nodes before it plans, assigns or runs anything.
+   * was off, or restored from a snapshot, so it tries to reach the other nodes before it plans, assigns or runs anything.
    */
   async #runLeader(leader: Leader, signal: AbortSignal): Promise<void> {
     if (this.#mayBeReplaced) {
       if ((await this.#readIndex({ signal })) === undefined) return;
-      const newer = await this.generations.findNewer(true, signal);
+      const [newer] = await Promise.all([this.generations.findNewer(true, signal), waitForLearners(this.raft, signal)]);
       if (signal.aborted) return;
       if (newer !== undefined) return this.stepDown(newer);
       this.#mayBeReplaced = false;
@@ -535,6 +551,9 @@ export class Manager {
     if (fullDisks !== undefined) {
       return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader: ${fullDisks}` });
     }
+    const conflict = describeLogConflict(this.raft.status(), this.store.state);
+    if (conflict !== undefined)
+      return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader. ${conflict.text}` });
     const error = new SkeinError(this.isReady ? "NO_LEADER" : "MANAGER_STARTING", {});
     if (this.store.state.node(this.self)?.manager?.isNonVoter === true)
       error.message += ' This manager has no vote. If the other server has failed, run "skein swarm failover" here.';

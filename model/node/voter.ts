@@ -1,18 +1,9 @@
+import { declinesVote } from "../../base/voter-label.ts";
 import type { Node, NodeSpec } from "./node.ts";
-
-/**
- * Node label: `false` takes the vote from one of two managers. Two voters lose quorum when either fails, whereas one
- * voter keeps its quorum without the other manager. With any other number of managers, all managers vote.
- */
-export const voterLabel = "skein.voter";
 
 /** Whether the node currently counts towards quorum. */
 export function isVoter({ manager }: Pick<Node, "manager">): boolean {
   return manager !== undefined && manager.isNonVoter !== true;
-}
-
-export function declinesVote({ Labels }: Pick<NodeSpec, "Labels">): boolean {
-  return Labels[voterLabel] === "false";
 }
 
 /**
@@ -26,12 +17,4 @@ export function findNonVoter<Manager extends { readonly spec: Pick<NodeSpec, "La
   if (managers.length !== 2) return undefined;
   const labeled = managers.filter(({ spec }) => declinesVote(spec));
   return labeled.find((manager) => !keepsVote(manager)) ?? labeled[0];
-}
-
-/** Explains why a node cannot become a manager without a vote, given the number of other managers. */
-export function findNoVoteProblem(otherManagers: number): string | undefined {
-  if (otherManagers === 1) return undefined;
-  return otherManagers === 0
-    ? "--no-vote needs another manager, because the only manager always votes"
-    : `--no-vote is for the second of two managers, but the cluster would have ${otherManagers + 1} managers, which all vote: omit the flag`;
 }

@@ -1,4 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import { voterLabel } from "../../base/voter-label.ts";
 import { ingressLabel } from "../http/ingress-node.ts";
 import { maxPublicAddresses, parsePublicAddresses, publicAddressLabel } from "../http/public-address.ts";
 import {
@@ -9,7 +10,6 @@ import {
   parsePercentage,
   type Role,
 } from "../node/node.ts";
-import { voterLabel } from "../node/voter.ts";
 import { keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */

@@ -462,6 +462,7 @@ export class Member {
       leader: this.#manager?.raft.status().leaderAddress ?? this.#initialLeader,
       credentials: () => this.trust.channel(),
       connectChannel: (address) => connectChannelSocket(this.trust.route(address), this.trust.credentials),
+      readMemoryOnlyItems: this.#manager?.readMemoryOnlyItems.bind(this.#manager),
       onDesiredRole: (role) => this.#roles.reconcile(role),
       onRoots: (trust) => this.certificates.renewal.setTrustedRoots(trust),
       onCertificateRejected: () => this.certificates.renewal.onCertificateRejected(),

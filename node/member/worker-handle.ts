@@ -3,7 +3,7 @@ import type * as grpc from "@grpc/grpc-js";
 import type { NodeId } from "../../base/id.ts";
 import type { MissingAddress } from "../../model/node/missing-address.ts";
 import type { Role } from "../../model/node/node.ts";
-import type { TrustItem } from "../../model/task/assignment.ts";
+import type { AssignmentItem, TrustItem } from "../../model/task/assignment.ts";
 import type { Worker } from "../../worker/io/worker.ts";
 import type { PublicIdentity } from "../state/identity.ts";
 
@@ -23,6 +23,8 @@ interface WorkerContext {
    * local manager is locked.
    */
   readonly connectChannel?: (address: string) => Socket;
+  /** Returns the secrets and proxy files that the local manager has for this node. Absent on a worker. */
+  readonly readMemoryOnlyItems?: (() => Promise<readonly AssignmentItem[]>) | undefined;
   /** Called with the node's desired role, as assigned by the leader. */
   readonly onDesiredRole: (role: Role) => void;
   /** Called with the root certificates that the leader wants this node to trust. */

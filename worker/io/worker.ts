@@ -11,7 +11,13 @@ import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
-import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
+import {
+  type AssignmentItem,
+  type Assignments,
+  getItemKey,
+  type TaskItem,
+  type TaskReport,
+} from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { exitedOnItsOwn, isTerminal } from "../../model/task/task.ts";
 import { getActiveAssignments, isReportedDown } from "../active-assignments.ts";
@@ -89,6 +95,8 @@ export interface WorkerOptions extends FeatureOptions {
   credentials(): grpc.ChannelCredentials;
   readonly connectChannel?: ChannelsOptions["connect"];
   describe(): Promise<NodeDescription>;
+  /** Returns the assignments that the saved state lacks, because they are never written to disk. Only managers have them. */
+  readonly readMemoryOnlyItems?: (() => Promise<readonly AssignmentItem[]>) | undefined;
   /**
    * Called with the complete assignments after each update from the leader. The assignments include the node's desired
    * role.
@@ -146,7 +154,9 @@ export async function createWorker(options: WorkerOptions): Promise<Worker> {
   const savedState = await store.load();
   const running = new WorkerImpl(options, store, savedState);
   await running.recover();
-  running.restore(savedState.assignments, savedState.reports);
+  const { assignments, reports } = savedState;
+  const localItems = (assignments.size > 0 && (await options.readMemoryOnlyItems?.())) || [];
+  running.restore(new Map([...localItems.map((item) => [getItemKey(item), item] as const), ...assignments]), reports);
   running.start();
   return running;
 }

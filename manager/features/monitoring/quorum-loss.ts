@@ -8,19 +8,32 @@ export interface QuorumLoss {
   readonly voters: readonly { readonly name: string; readonly isReachable: boolean }[];
   /** Describes the managers that have no disk space for the Raft log. */
   readonly fullDisks: string | undefined;
+  /** Whether the observer is a manager without a vote. */
+  readonly isNonVoter?: boolean;
+  /** Set if a restored manager has stepped down, because another manager has a newer state. */
+  readonly conflict?: { readonly text: string; readonly command: string } | undefined;
 }
 
 export const quorumLoss = { id: "quorum-lost", title: "The cluster has lost quorum" } as const;
 
-export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLoss): Problem {
+const consequence = "Tasks keep running, but services cannot be updated and tasks cannot be rescheduled.";
+
+export function describeQuorumLoss({ since, self, voters, fullDisks, isNonVoter, conflict }: QuorumLoss): Problem {
+  const problem = { ...quorumLoss, level: "error", about: { kind: "swarm", id: "", name: "managers" }, since } as const;
+  if (conflict !== undefined)
+    return { ...problem, cause: `${consequence} ${conflict.text}`, command: conflict.command };
   const unreachableNames = voters.filter(({ isReachable }) => !isReachable).map(({ name }) => name);
+  if (isNonVoter === true && voters.length === 1 && unreachableNames.length === 1) {
+    const cause = `Manager ${self} has no vote, and cannot reach the leader ${unreachableNames[0]}. ${consequence} If that server has failed and will not return soon, run on ${self}:`;
+    return { ...problem, cause, command: "skein swarm failover" };
+  }
   const reachableCount = voters.length - unreachableNames.length;
   const quorum = Math.floor(voters.length / 2) + 1;
   const sentences = [
     `Manager ${self} has no leader. It can reach ${reachableCount} of ${voters.length} managers, including itself, and quorum requires ${quorum}.`,
     unreachableNames.length > 0 && `Unreachable: ${unreachableNames.sort().join(", ")}.`,
     fullDisks !== undefined && `There is ${fullDisks}.`,
-    "Tasks keep running, but services cannot be updated and tasks cannot be rescheduled.",
+    consequence,
     // A manager cannot determine whether the other managers have failed or whether it has lost its own network
     // connection.
     unreachableNames.length >= quorum &&
@@ -28,11 +41,8 @@ export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLos
     "On each manager, run:",
   ];
   return {
-    ...quorumLoss,
-    level: "error",
-    about: { kind: "swarm", id: "", name: "managers" },
+    ...problem,
     cause: sentences.filter((sentence) => sentence !== false).join(" "),
-    since,
     command: "systemctl status skeind",
   };
 }

@@ -4,7 +4,7 @@ import { findNonVoter } from "../../../model/node/voter.ts";
 import type { MembershipChange, RaftStatus } from "../../../raft/io/types.ts";
 import { isHealthy } from "./full-disks.ts";
 
-/* Decides which managers vote. `model/node/voter.ts` has the rule, and this file has the safe order of the changes. */
+/* Decides which managers vote. `findNonVoter` has the rule, and this file has the safe order of the changes. */
 
 export type VoteAction =
   /** Gives or takes votes in a single Raft change. */

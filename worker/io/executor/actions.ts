@@ -141,15 +141,25 @@ export class ContainerActions {
 
   /** Restores the files and networks that a reboot may have removed, and checks the volumes as for a new task. */
   async prepareResume(task: TaskItem, container: ContainerStatus): Promise<void> {
-    const { engine, assignments, describe } = this.#options;
+    const { assignments, describe } = this.#options;
     if (hasSecretsAndConfigs(task, assignments())) {
-      const { remappedRoot } = await engine.info();
-      const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
-      await this.#completeFiles(plan, task.id, container.id);
+      const plan = await this.restoreFiles(task, container.id);
       await this.volumes.reconcile({ plan, task, hostname: (await describe()).hostname, assignments: assignments() });
       for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     }
     await this.requireRestartable(task, container);
+  }
+
+  canRestoreFiles(task: TaskItem): boolean {
+    return this.taskFiles.hasLostSecrets(task) && hasSecretsAndConfigs(task, this.#options.assignments());
+  }
+
+  /** Writes the files that an existing container mounts. */
+  async restoreFiles(task: TaskItem, containerId: string): Promise<ContainerPlan> {
+    const { remappedRoot } = await this.#options.engine.info();
+    const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+    await this.#completeFiles(plan, task.id, containerId);
+    return plan;
   }
 
   /** Finishes the task's files once the container's ID is known. */

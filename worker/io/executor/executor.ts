@@ -238,7 +238,17 @@ export class Executor {
     const path = this.#options.dataPlaneSync.getStatus(record.version);
     const leaderlessSince = this.#leaderlessSince;
     const hasLeader = leaderlessSince === undefined && this.#options.hasLeader();
-    return { ...record.context, path, hasLeader, leaderlessSince, fullDisk: this.#options.getFullDisk() };
+    const { item, report } = record.context;
+    const canRestoreFiles =
+      report?.awaitsResume === true && item !== undefined && this.#options.actions.canRestoreFiles(item);
+    return {
+      ...record.context,
+      path,
+      hasLeader,
+      leaderlessSince,
+      canRestoreFiles,
+      fullDisk: this.#options.getFullDisk(),
+    };
   }
 
   #forget(record: TaskRecord): void {
@@ -355,6 +365,9 @@ export class Executor {
         return await this.#restart(record, signal);
       case "resume":
         return await this.#resume(record, signal);
+      case "restoreFiles":
+        await actions.restoreFiles(record.item(), record.requireContainer());
+        return;
       case "signal":
         await engine.signal(record.requireContainer(), action.signal);
         record.update({ stop: action.stop });
@@ -468,7 +481,7 @@ export class Executor {
       log("warn", "failed to start an interrupted task again", { task: record.id, reason });
       return this.report(buildInterruptionReport(this.#buildContext(record), reason));
     }
-    if (action.do === "restart" || isResumeRefused) {
+    if (action.do === "restart" || action.do === "restoreFiles" || isResumeRefused) {
       this.#logRestartRefusal(record, reason);
       return record.markFailed(now, retryMs.max);
     }

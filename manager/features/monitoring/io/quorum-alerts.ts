@@ -6,6 +6,7 @@ import { type Alert, listAlertReceivers } from "../../../../model/cluster/alert.
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Member } from "../../../../raft/io/types.ts";
 import { describeFullManagers } from "../../../io/membership/full-disks.ts";
+import { describeLogConflict } from "../../../io/membership/log-conflict.ts";
 import type { ManagerMonitor, MonitorPort, PingResponse } from "../../../io/monitor.ts";
 import { type AlertMessage, buildWebhookRequest } from "../alert-message.ts";
 import { describeHungDisks, describeQuorumLoss, quorumLoss } from "../quorum-loss.ts";
@@ -142,6 +143,8 @@ export class QuorumAlerts implements ManagerMonitor {
         .filter(({ learner }) => !learner)
         .map(({ name, reply }) => ({ name, isReachable: reply !== undefined })),
       fullDisks: describeFullManagers({ members }, view()),
+      isNonVoter: members.some(({ id, learner }) => id === selfId && learner),
+      conflict: describeLogConflict(status(), view()),
     });
     const sentByOthers = new Set(managers.flatMap(({ reply }) => reply?.quorumAlertIds ?? []));
     const due = unnotifiedWebhooks.filter(({ id }) => !sentByOthers.has(id));

@@ -1,5 +1,5 @@
+import { declinesVote } from "../../../../../base/voter-label.ts";
 import type { Node } from "../../../../../model/api/responses.ts";
-import { declinesVote } from "../../../../../model/node/voter.ts";
 import { pluralize } from "../format.ts";
 
 export interface QuorumEffect {
@@ -25,7 +25,7 @@ const pairEffect: QuorumEffect = {
 /** Whether the next manager would be the second. The dashboard gives that manager no vote. */
 export function isNextManagerNonVoter(nodes: readonly Node[]): boolean {
   const managers = nodes.filter(({ Spec }) => Spec.Role === "manager");
-  return managers.length === 1 && !managers.some(({ Spec }) => declinesVote({ Labels: Spec.Labels ?? {} }));
+  return managers.length === 1 && !managers.some(({ Spec }) => declinesVote(Spec));
 }
 
 /** Describes the quorum after a node has been promoted, or has joined as a manager. */
@@ -43,8 +43,7 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
     return { level: "info", text: "The node has not become an active manager yet, so the quorum does not change." };
   const remainingVoters = listVoters(nodes).filter(({ ID }) => ID !== id);
   const reachable = remainingVoters.filter(isReachable).length;
-  const hasNonVoter =
-    remainingVoters.length === 2 && remainingVoters.some(({ Spec }) => declinesVote({ Labels: Spec.Labels ?? {} }));
+  const hasNonVoter = remainingVoters.length === 2 && remainingVoters.some(({ Spec }) => declinesVote(Spec));
   if (countTolerableFailures(remainingVoters.length, reachable) >= 0)
     return hasNonVoter ? pairEffect : describeQuorum(remainingVoters.length, reachable);
   const names = remainingVoters
