@@ -42,8 +42,15 @@ export interface DesiredDataPlane {
    * if its SYN gets no reply, so that a client with several addresses for a name tries the next one.
    */
   readonly unresponsive?: readonly TaskAddress[];
+  /** The tasks that are not the primary of their service. Their load-balanced connections are reset. */
+  readonly secondaries?: readonly SecondaryAddress[];
   /** The DNS resolver's port on the host. The data plane sets this field after the resolver's socket is bound. */
   readonly resolverPort?: number;
+}
+
+export interface SecondaryAddress extends TaskAddress {
+  /** The target port of a published port. Absent for an overlay address. */
+  readonly port?: number;
 }
 
 export interface DesiredNetwork {
@@ -53,6 +60,8 @@ export interface DesiredNetwork {
   readonly isEncrypted?: boolean;
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
+  /** Set if this node forwards frames between two other nodes. See mesh/detours.ts. */
+  readonly isTransit?: true;
   /** The addresses of this node's tasks. Absent if there are none. */
   readonly locals?: readonly OverlayAddress[];
   readonly services: readonly ServiceItem[];

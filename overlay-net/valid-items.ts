@@ -123,11 +123,15 @@ function withoutInvalidParts(item: AssignmentItem, isValid: PartValidator): Assi
       const addresses = item.on?.filter((entry) =>
         isValid("an address of ", () => familyKeywords[getFamily(entry)].subnet(entry)),
       );
-      const backends = item.backends.filter(
-        ({ address, port }) =>
-          address !== "" && isValid("a task of ", () => [token.address(address), token.port(port)]),
-      );
-      return { ...item, backends, ...(addresses !== undefined && { on: addresses }) };
+      const isUsable = ({ address, port }: { readonly address: string; readonly port: number }): boolean =>
+        address !== "" && isValid("a task of ", () => [token.address(address), token.port(port)]);
+      const [backends, secondaries] = [item.backends.filter(isUsable), item.secondaries?.filter(isUsable)];
+      return {
+        ...item,
+        backends,
+        ...(secondaries && { secondaries }),
+        ...(addresses !== undefined && { on: addresses }),
+      };
     }
     case "routes": {
       const isUsable = ({ address }: { readonly address: string }): boolean =>

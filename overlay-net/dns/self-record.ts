@@ -34,9 +34,11 @@ export function findOwnAddress(
   { name, family }: { readonly name: string; readonly family: IpFamily },
 ): string | undefined {
   const service = network.services.find((candidate) => candidate.serviceId === serviceId);
-  const resolvesToTasks = (serviceName: string): boolean =>
-    name === `tasks.${serviceName}` || (name === serviceName && service?.virtualIp === undefined);
   const address = addresses[network.id];
+  const isWithheld = service?.hasPrimary ?? service?.starting?.find((task) => task.address === address)?.isWithheld;
+  const resolvesToTasks = (serviceName: string): boolean =>
+    name === `tasks.${serviceName}` ||
+    (name === serviceName && service?.virtualIp === undefined && isWithheld !== true);
   if (address === undefined || service?.names.some(resolvesToTasks) !== true) return undefined;
   return family === 4 ? address : network.ipv6 && createIpv6Mapper(network.ipv6.addressing)(address);
 }

@@ -186,6 +186,10 @@ interface NameRecord extends Claim {
 function listRecords(service: ServiceItem): readonly NameRecord[] {
   const tasks = getStartedTasks(service);
   const startedAddresses = tasks.map((task) => task.address);
+  const servingAddresses = [
+    ...service.backends,
+    ...(service.starting ?? []).filter(({ isWithheld }) => !isWithheld),
+  ].map((task) => task.address);
   const restrictedNames = new Map(service.restrictedNames);
   const toRecord = (name: string, values: readonly string[], prefix = ""): NameRecord => ({
     key: prefix + name.toLowerCase(),
@@ -195,7 +199,7 @@ function listRecords(service: ServiceItem): readonly NameRecord[] {
   });
   return [
     ...service.names.flatMap((name) => [
-      toRecord(name, service.virtualIp === undefined ? startedAddresses : [service.virtualIp]),
+      toRecord(name, service.virtualIp === undefined ? servingAddresses : [service.virtualIp]),
       toRecord(name, startedAddresses, "tasks."),
     ]),
     ...tasks.flatMap(({ names, address }) => names.map((name) => toRecord(name, [address]))),

@@ -10,16 +10,11 @@ import {
   withoutBackends,
   withoutDeadBackends,
 } from "./backends.ts";
+import { type Detours, planDetours, withDetours } from "./detours.ts";
 import { silenceMs } from "./liveness.ts";
 import { getTaskTag } from "./peer-message.ts";
-
-/** The state of the other nodes, by node index. */
-export interface PeerStates {
-  /** See `LivenessTracker.silent`. */
-  readonly silent: ReadonlyMap<number, number>;
-  /** The tags of the tasks that each node has announced as down. */
-  readonly announcements: ReadonlyMap<number, { readonly downTasks: readonly string[] }>;
-}
+import type { PeerStates } from "./peer-states.ts";
+import { PrimarySelector } from "./primary.ts";
 
 /** An operation on the TCP connections to an address. */
 export interface ConnectionAction extends TaskAddress {
@@ -28,8 +23,9 @@ export interface ConnectionAction extends TaskAddress {
    * - `challenge` makes each client send an ACK. The response is a reset if the address is rejected, or if the task no
    *   longer has the connection. A working connection is not affected.
    * - `delete` deletes all conntrack entries, so that another backend resets a client that has missed the challenges.
+   * - `demote` challenges only the balanced connections, which the rules reject once the task is not the primary.
    */
-  readonly do: "rebalance" | "challenge" | "delete";
+  readonly do: "rebalance" | "challenge" | "delete" | "demote";
 }
 
 export interface FailoverPlan {
@@ -45,6 +41,8 @@ export interface FailoverPlan {
   readonly lostMeshAddresses: ReadonlySet<string>;
   /** The tags of this node's backends that are down. */
   readonly downTasks: readonly string[];
+  /** The tags of this node's primaries. Absent if none of this node's services has a `primary` check. */
+  readonly primaries?: readonly string[];
   /** The time at which the plan changes without a new input. */
   readonly wakeAt: MonotonicTime;
 }
@@ -53,9 +51,13 @@ export interface FailoverPlan {
 const removedBackendMs = 60_000;
 /** A challenge can be lost, so it is repeated. A lost address is rejected until the last step. */
 const resetSteps = ["challenge", "challenge", "challenge", "delete"] as const;
+const demotionSteps = ["demote", "demote", "demote"] as const;
 const resetStepMs = 2_000;
 /** A node that reconnects within this time of a task's replacement keeps that task's connections. */
 const replacedGraceMs = 3_000;
+
+/** The next step for each address key. */
+type Progress = ReadonlyMap<string, { readonly step: number; readonly dueAt: MonotonicTime }>;
 
 interface BackendRecord {
   readonly target: TaskAddress;
@@ -73,13 +75,19 @@ interface BackendRecord {
  */
 export class BackendFailover {
   readonly #records = new Map<string, BackendRecord>();
-  #resets = new Map<string, { readonly step: number; readonly dueAt: MonotonicTime }>();
+  readonly #primarySelector = new PrimarySelector();
+  #resets: Progress = new Map();
+  #demotions: Progress = new Map();
+  #detours: Detours = new Map();
   /** The time at which the connections to each replaced task are reset. */
   #replacedDeadlines = new Map<string, MonotonicTime>();
   readonly #actions: ConnectionAction[] = [];
 
-  plan(assigned: DesiredDataPlane, assignments: Assignments, peers: PeerStates, now: MonotonicTime): FailoverPlan {
-    const findOwner = createOwnerLookup(assigned, assignments);
+  plan(received: DesiredDataPlane, assignments: Assignments, peers: PeerStates, now: MonotonicTime): FailoverPlan {
+    const findOwner = createOwnerLookup(received, assignments);
+    const assigned = this.#primarySelector.select(received, { assignments, peers, findOwner });
+    this.#detours = planDetours(assigned, peers);
+    this.#demotions = this.#runSteps(demotionSteps, assigned.secondaries ?? [], this.#demotions, now);
     const balanced = listBackends(assigned);
     const proxied = (assigned.proxyBackends ?? []).map((address) => [address, { address }] as const);
     const suspectNodes = this.#updateRecords(new Map([...proxied, ...balanced]), findOwner, now);
@@ -88,8 +96,8 @@ export class BackendFailover {
     const usable = withoutBackends(withoutDeadBackends(assigned, this.#listKeys("down")), this.#listKeys("silent"));
     const used = usable === assigned ? balanced : listBackends(usable);
     const nodes = new Set([assigned.self, ...assigned.peers].map(({ slice }) => slice));
-    const isSilentFor = (ms: number, { nodeIndex }: BackendRecord): boolean =>
-      !nodes.has(nodeIndex) || (peers.silent.get(nodeIndex) ?? 0) >= ms;
+    const isSilentFor = (ms: number, record: BackendRecord): boolean =>
+      !nodes.has(record.nodeIndex) || (this.#getSilenceMs(record, peers.silent) ?? 0) >= ms;
     const lost = [...this.#records].filter(([key, record]) =>
       record.removedAt === undefined
         ? isSilentFor(silenceMs.abandoned, record) && balanced.has(key) && !used.has(key)
@@ -100,23 +108,35 @@ export class BackendFailover {
       assigned.rejected ?? [],
       now,
     );
-    const unresponsive = this.#listUnresponsive(used, rejected);
+    // An address can be in only one refusal set, so a former primary must lose its connections first.
+    const unresponsive = this.#listUnresponsive(used, rejected).filter(
+      (target) =>
+        (this.#demotions.get(getAddressKey(target))?.step ?? Number.POSITIVE_INFINITY) >= demotionSteps.length,
+    );
     const records = [...this.#records.values()];
     const onLostNodes = records.filter(
       (record) => record.target.networkId === undefined && isSilentFor(silenceMs.lost, record),
     );
+    const desired = rejected.length + unresponsive.length === 0 ? usable : { ...usable, rejected, unresponsive };
     return {
-      desired: rejected.length + unresponsive.length === 0 ? usable : { ...usable, rejected, unresponsive },
+      desired: withDetours(desired, this.#detours, peers),
       actions: this.#actions.splice(0),
       backendNodes: new Set(records.map(({ nodeIndex }) => nodeIndex)),
       suspectNodes,
       lostMeshAddresses: new Set(onLostNodes.map(({ target }) => target.address)),
       downTasks,
+      ...(this.#primarySelector.isInUse && { primaries: listLocalPrimaries(assignments) }),
       wakeAt: getMinimum([
-        ...[...this.#resets.values()].map(({ dueAt }) => dueAt),
+        ...[...this.#resets.values(), ...this.#demotions.values()].map(({ dueAt }) => dueAt),
         ...[...this.#replacedDeadlines.values()].filter((at) => at > now),
       ]),
     };
+  }
+
+  /** A task that a detour reaches does not count as silent. */
+  #getSilenceMs({ nodeIndex, target }: BackendRecord, silent: PeerStates["silent"]): number | undefined {
+    const hasDetour = target.networkId !== undefined && this.#detours.get(target.networkId)?.has(nodeIndex) === true;
+    return hasDetour ? undefined : silent.get(nodeIndex);
   }
 
   /**
@@ -184,12 +204,12 @@ export class BackendFailover {
         return announcements.get(nodeIndex)?.downTasks.includes(getTaskTag(taskId)) === true;
       // The worker omits the items of terminated tasks.
       const item = local.assignments.get(`task/${taskId}`);
-      if (item?.kind === "task" && item.isDown !== true) return false;
+      if (item?.kind === "task" && item.isDown !== true && item.isUnready !== true) return false;
       downTasks.add(getTaskTag(taskId));
       return true;
     };
     for (const [key, record] of this.#records) {
-      if (silent.has(record.nodeIndex)) this.#setState(record, "silent");
+      if (this.#getSilenceMs(record, silent) !== undefined) this.#setState(record, "silent");
       else this.#setState(record, isDown(record.nodeIndex, backends.get(key)?.taskId) ? "down" : "up");
     }
     return [...downTasks].sort();
@@ -215,20 +235,34 @@ export class BackendFailover {
     fenced: readonly TaskAddress[],
     now: MonotonicTime,
   ): readonly TaskAddress[] {
-    const rejected = new Map(fenced.map((target) => [getAddressKey(target), target]));
-    const previous = this.#resets;
-    this.#resets = new Map();
-    for (const [key, target] of new Map([...lost, ...fenced].map((address) => [getAddressKey(address), address]))) {
-      let { step, dueAt } = previous.get(key) ?? { step: 0, dueAt: now };
-      const action = resetSteps[step];
-      if (action !== undefined && dueAt <= now) {
-        this.#actions.push({ ...target, do: action });
-        step += 1;
-        dueAt = step < resetSteps.length ? now + resetStepMs : Number.POSITIVE_INFINITY;
-      }
-      this.#resets.set(key, { step, dueAt });
-      if (step < resetSteps.length) rejected.set(key, target);
-    }
-    return [...rejected.values()];
+    this.#resets = this.#runSteps(resetSteps, [...lost, ...fenced], this.#resets, now);
+    const unfinished = lost.filter(
+      (target) => (this.#resets.get(getAddressKey(target))?.step ?? 0) < resetSteps.length,
+    );
+    return [...new Map([...fenced, ...unfinished].map((target) => [getAddressKey(target), target])).values()];
   }
+
+  #runSteps(
+    steps: readonly ConnectionAction["do"][],
+    targets: readonly TaskAddress[],
+    previous: Progress,
+    now: MonotonicTime,
+  ): Progress {
+    const unique = new Map(targets.map((target) => [getAddressKey(target), target]));
+    return new Map(
+      [...unique].map(([key, target]) => {
+        const { step, dueAt } = previous.get(key) ?? { step: 0, dueAt: now };
+        const action = steps[step];
+        if (action === undefined || dueAt > now) return [key, { step, dueAt }];
+        this.#actions.push({ ...target, do: action });
+        return [key, { step: step + 1, dueAt: step + 1 < steps.length ? now + resetStepMs : Number.POSITIVE_INFINITY }];
+      }),
+    );
+  }
+}
+
+function listLocalPrimaries(assignments: Assignments): readonly string[] {
+  return [...assignments.values()].flatMap((item) =>
+    item.kind === "task" && item.isPrimary ? getTaskTag(item.id) : [],
+  );
 }

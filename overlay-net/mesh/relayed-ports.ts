@@ -8,7 +8,8 @@ import { isIpv6MeshAddress } from "../ipam/dual-stack.ts";
  * A published port on one of this node's IPv6 addresses. skeind accepts clients on this port and proxies them to a task
  * over IPv4.
  */
-export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {
+export interface RelayedPort
+  extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "secondaries" | "isSticky"> {
   readonly address: string;
 }
 

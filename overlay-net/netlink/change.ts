@@ -33,6 +33,8 @@ export type KernelChange =
    * requests.
    */
   | { readonly do: "suppressPort"; readonly link: string }
+  /** Lets the bridge send a frame back out of the port on which it arrived. */
+  | { readonly do: "setHairpin"; readonly link: string; readonly isOn: boolean }
   | { readonly do: "deleteLink"; readonly link: string }
   | { readonly do: "setMtu"; readonly link: string; readonly mtu: number }
   | { readonly do: "addAddress" | "deleteAddress"; readonly link: string; readonly address: string }
@@ -180,12 +182,16 @@ function buildMessageParts(change: KernelChange, handles: KernelHandles): Messag
       if (master !== undefined) attributes.push([linkAttribute.master, encodeUint32(handles.indexOf(master))]);
       return { type: messageTypes.newLink, flags: 0, start: encodeLinkHeader({ up: true }), attributes };
     }
+    case "setHairpin":
     case "suppressPort": {
       const start = encodeLinkHeader({ family: addressFamily.bridge, index: handles.indexOf(change.link) });
-      const port: Attribute[] = [
-        [portAttribute.learning, byte(0)],
-        [portAttribute.suppressNeighbours, byte(1)],
-      ];
+      const port: Attribute[] =
+        change.do === "setHairpin"
+          ? [[portAttribute.hairpin, byte(Number(change.isOn))]]
+          : [
+              [portAttribute.learning, byte(0)],
+              [portAttribute.suppressNeighbours, byte(1)],
+            ];
       return { type: messageTypes.setLink, flags: 0, start, attributes: [[linkAttribute.protocolInfo, port]] };
     }
     case "deleteLink":
@@ -230,7 +236,7 @@ const linkAttribute = {
   group: 27,
   namespace: 28,
 } as const;
-const portAttribute = { learning: 8, suppressNeighbours: 32 } as const;
+const portAttribute = { hairpin: 4, learning: 8, suppressNeighbours: 32 } as const;
 const bridgeAttribute = { forwardDelay: 1, ageingTime: 4, multicastSnooping: 23 } as const;
 const vxlanAttribute = { id: 1, local: 4, learning: 7, port: 15, local6: 17 } as const;
 

@@ -126,12 +126,28 @@ function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
     { name: script`rejected`, type, members: getRejectedMeshAddresses(desired).map(token.address) },
+    {
+      name: script`secondaries`,
+      type: script`${type} . inet_service`,
+      members: listSecondaryTargets(desired, token.address),
+    },
     ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
   ];
 }
 
 export function getRejectedMeshAddresses({ rejected = [] }: DesiredDataPlane): readonly string[] {
   return rejected.flatMap(({ address, networkId }) => (networkId === undefined ? [address] : []));
+}
+
+/** Returns the elements of the set `secondaries`: the targets of published ports that are not the primary. */
+export function listSecondaryTargets(
+  { secondaries = [] }: DesiredDataPlane,
+  toToken: (address: string) => Script,
+): readonly Script[] {
+  const targets = secondaries.flatMap(({ address, port }) =>
+    port === undefined ? [] : script`${toToken(address)} . ${token.port(port)}`,
+  );
+  return [...new Set(targets)];
 }
 
 function hasBackends(port: PortItem): boolean {
@@ -215,7 +231,7 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
 
 /**
  * Builds the chains that mark mesh connections with their ingress node and reject connections to tasks that have
- * exited, or that are in the set `rejected`.
+ * exited, or that are in the set `rejected`. A task in the set `secondaries` loses only its balanced connections.
  */
 export function buildConnectionChains(
   family: IpFamily,
@@ -224,6 +240,7 @@ export function buildConnectionChains(
   const { ip, icmp } = familyKeywords[family];
   const mesh = script`iifname "${linkNames.mesh}"`;
   const replyMarkMatch = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
+  const demotionRule = script`${ip} daddr . tcp dport @secondaries ct status dnat ct direction original goto refuse`;
   return [
     script`chain connections {`,
     script`  type filter hook prerouting priority -150;`,
@@ -248,8 +265,9 @@ export function buildConnectionChains(
     script`  type filter hook prerouting priority -90;`,
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
     script`  ${ip} daddr @rejected goto refuse`,
+    script`  ${demotionRule}`,
     script`}`,
-    script`chain dead_out { type filter hook output priority -90; ${ip} daddr @rejected goto refuse; }`,
+    script`chain dead_out { type filter hook output priority -90; ${ip} daddr @rejected goto refuse; ${demotionRule}; }`,
     script`chain refuse {`,
     script`  ${replyMarkMatch} meta mark set ct mark`,
     script`  meta l4proto tcp reject with tcp reset`,

@@ -13,6 +13,7 @@ import {
   buildPortChains,
   buildPublishedElement,
   getRejectedMeshAddresses,
+  listSecondaryTargets,
 } from "./host-rules.ts";
 import { mssClampRules } from "./mss-clamp.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
@@ -46,11 +47,13 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
   // Packets with loopback and link-local addresses cannot be forwarded.
   const publishedPortRule = script`ip6 daddr != { ::1, fe80::/10 } fib daddr type local meta l4proto . th dport vmap @published`;
   const rejected = getRejectedMeshAddresses(desired).map((address) => token.address6(toIpv6MeshAddress(address)));
+  const secondaries = listSecondaryTargets(desired, (address) => token.address6(toIpv6MeshAddress(address)));
   const body = [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
     script`set itself { type ipv6_addr . ipv6_addr; ${formatElements(addresses.map((address) => script`${address} . ${address}`))} }`,
     script`set rejected { type ipv6_addr; ${formatElements(rejected)} }`,
+    script`set secondaries { type ipv6_addr . inet_service; ${formatElements(secondaries)} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
     ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
     // Handles a request that this host sent to another node, which then forwarded the request back to a task on this

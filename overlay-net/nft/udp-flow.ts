@@ -92,10 +92,10 @@ export function onlyAddsBackends(before: readonly VirtualService[], after: reado
   const servicesByAddress = new Map(before.map((service) => [service.address, service]));
   return (
     before.length === after.length &&
-    after.every(({ address, backends, isSticky, isUnresponsive }) => {
+    after.every(({ address, backends, isSticky, isUnresponsive, isSecondary }) => {
       const previous = servicesByAddress.get(address);
       if (previous === undefined || previous.isSticky !== isSticky) return false;
-      if (previous.isUnresponsive !== isUnresponsive) return false;
+      if (previous.isUnresponsive !== isUnresponsive || previous.isSecondary !== isSecondary) return false;
       return previous.backends.length > 0 || backends.length === 0;
     })
   );

@@ -44,6 +44,7 @@ function buildTable(family: IpFamily, services: readonly VirtualService[], isNew
     script`map services { type ${type} : verdict; }`,
     script`set empty { type ${type}; ${formatSet("empty")} }`,
     script`set unresponsive { type ${type}; ${formatSet("unresponsive")} }`,
+    script`set secondaries { type ${type}; ${formatSet("secondaries")} }`,
     ...servicesWithBackends.map(
       (service) => script`chain ${getChainName(service)} { ${buildDnatRules(service.backends, service.isSticky)} }`,
     ),
@@ -71,6 +72,8 @@ export function buildBaseChains(family: IpFamily): readonly Script[] {
     // Only a repeated SYN has a confirmed entry. The first SYN passes, because the overlay may work although the probes
     // on the mesh fail. A connection through a virtual IP is balanced again instead.
     script`  ${ip} daddr @unresponsive tcp flags and (syn | ack) == syn ct status and (confirmed | dnat) == confirmed reject with tcp reset`,
+    // Direct connections stay open, because the members of a set need them for replication.
+    script`  ${ip} daddr @secondaries meta l4proto tcp ct status dnat ct direction original reject with tcp reset`,
     script`}`,
   ];
 }
@@ -81,33 +84,45 @@ export interface VirtualService {
   readonly isSticky?: true;
   /** Set for a task address that refuses only the connections whose SYN got no reply. */
   readonly isUnresponsive?: true;
+  /** Set for a task address that refuses only the connections through a virtual IP. */
+  readonly isSecondary?: true;
 }
 
-export type RefusalSet = "empty" | "unresponsive";
+export type RefusalSet = "empty" | "unresponsive" | "secondaries";
 
 /** Returns the nftables set that contains the service's address, or undefined if the service has backends. */
-export function getRefusalSet({ backends, isUnresponsive }: VirtualService): RefusalSet | undefined {
+export function getRefusalSet({ backends, isUnresponsive, isSecondary }: VirtualService): RefusalSet | undefined {
   if (backends.length > 0) return undefined;
+  if (isSecondary) return "secondaries";
   return isUnresponsive ? "unresponsive" : "empty";
 }
 
 /**
- * The services that have a virtual IP on one of these networks. A rejected or unresponsive task address is listed as a
+ * The services that have a virtual IP on one of these networks. A task address that refuses connections is listed as a
  * service without backends. The `refuse` chain runs after DNAT, so it sees both direct and balanced traffic.
  */
 export function getVirtualServices(
   networks: ReadonlyMap<NetworkId, DesiredNetwork>,
   attached: readonly NetworkId[],
-  { rejected = [], unresponsive = [] }: Pick<DesiredDataPlane, "rejected" | "unresponsive"> = {},
+  {
+    rejected = [],
+    unresponsive = [],
+    secondaries = [],
+  }: Pick<DesiredDataPlane, "rejected" | "unresponsive" | "secondaries"> = {},
 ): readonly VirtualService[] {
   return attached.flatMap((id) => {
     const network = networks.get(id);
     const services = network?.services ?? [];
     const getAddresses = (targets: readonly TaskAddress[]): readonly string[] =>
       targets.flatMap((target) => (target.networkId === id ? getBothFamilies(target, networks) : []));
+    // An address is in one set only, and the later sets take precedence.
+    const refusals = new Map<string, Pick<VirtualService, "isUnresponsive" | "isSecondary">>([
+      ...getAddresses(secondaries).map((address) => [address, { isSecondary: true }] as const),
+      ...getAddresses(unresponsive).map((address) => [address, { isUnresponsive: true }] as const),
+      ...getAddresses(rejected).map((address) => [address, {}] as const),
+    ]);
     return [
-      ...getAddresses(rejected).map((address) => ({ address, backends: [] })),
-      ...getAddresses(unresponsive).map((address) => ({ address, backends: [], isUnresponsive: true as const })),
+      ...[...refusals].map(([address, flags]) => ({ address, backends: [], ...flags })),
       ...[...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService),
     ];
   });

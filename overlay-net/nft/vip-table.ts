@@ -69,6 +69,7 @@ export function writeVipTable(table: VipTable, isNew: boolean): Script {
       script`map backends { typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr; }`,
       script`set empty { type ${type}; }`,
       script`set unresponsive { type ${type}; }`,
+      script`set secondaries { type ${type}; }`,
       ...buildBaseChains(family),
     ];
     const name = script`${ip} skein`;

@@ -3,7 +3,7 @@ import type { NetworkId } from "../../../base/id.ts";
 import { getFamily, type IpFamily } from "../../../base/ip/address.ts";
 import { getBothFamilies } from "../../mesh/backends.ts";
 import type { ConnectionAction, FailoverPlan } from "../../mesh/failover.ts";
-import { encodeTcpPacket, tcpFlags } from "../../mesh/packet.ts";
+import { encodeTcpPacket, type TcpHeader, tcpFlags } from "../../mesh/packet.ts";
 import { encodeAddress } from "../../netlink/address.ts";
 import type { TrackedFlow } from "../../netlink/flow.ts";
 import { isNamespace } from "../host/namespace.ts";
@@ -46,11 +46,14 @@ async function runInSandbox(
   const stack = new NetworkStack(sandbox);
   try {
     const flows = await stack.tcpFlows(family);
-    sendChallenges(
-      sandbox,
-      family,
-      flows.filter((flow) => flow.hasReply && has("challenge", flow)),
-    );
+    const demoted = flows.filter((flow) => flow.hasReply && flow.address !== flow.backend && has("demote", flow));
+    const challenged = flows.filter((flow) => flow.hasReply && has("challenge", flow));
+    sendSegments(sandbox, family, [...new Set([...challenged, ...demoted])].map(buildClientChallenge));
+    // A client in a container has been reset by now. Its server must also close the connection, and release its locks.
+    if (sandbox !== undefined) {
+      for (const flow of demoted) await stack.deleteFlow(flow);
+      sendSegments(sandbox, family, demoted.map(buildServerChallenge));
+    }
     for (const flow of flows) {
       // A direct connection keeps its entry, which marks its next SYN as a repeated one.
       const canRebalance = !flow.hasReply && flow.address !== flow.backend;
@@ -66,16 +69,27 @@ async function runInSandbox(
  * to an unexpected SYN with an ACK that contains that number (RFC 5961). Unlike destroying sockets, this also works for
  * clients outside the cluster. The packet is a SYN-ACK, because conntrack would classify a bare SYN as invalid.
  */
-function sendChallenges(sandbox: string | undefined, family: IpFamily, flows: readonly TrackedFlow[]): void {
-  if (flows.length === 0) return;
+function buildClientChallenge({ backend, backendPort, client, clientPort }: TrackedFlow): Segment {
+  return { from: backend, fromPort: backendPort, to: client, toPort: clientPort, flags: tcpFlags.syn | tcpFlags.ack };
+}
+
+/** The client's kernel has no socket for the server's ACK, and responds with a reset. The flow must have been deleted. */
+function buildServerChallenge({ backend, backendPort, client, clientPort }: TrackedFlow): Segment {
+  return { from: client, fromPort: clientPort, to: backend, toPort: backendPort, flags: tcpFlags.syn };
+}
+
+interface Segment extends Omit<TcpHeader, "sequence"> {
+  readonly from: string;
+  readonly to: string;
+}
+
+function sendSegments(sandbox: string | undefined, family: IpFamily, segments: readonly Segment[]): void {
+  if (segments.length === 0) return;
   const socket = runInNamespace(sandbox, () => openRawSocket(family));
   try {
-    for (const { backend, backendPort, client, clientPort } of flows) {
-      const packet = encodeTcpPacket(
-        { from: encodeAddress(backend), to: encodeAddress(client) },
-        { fromPort: backendPort, toPort: clientPort, sequence: randomInt(2 ** 32), flags: tcpFlags.syn | tcpFlags.ack },
-      );
-      sendDatagram(socket, packet, client, 0);
+    for (const { from, to, ...header } of segments) {
+      const addresses = { from: encodeAddress(from), to: encodeAddress(to) };
+      sendDatagram(socket, encodeTcpPacket(addresses, { ...header, sequence: randomInt(2 ** 32) }), to, 0);
     }
   } finally {
     closeSocket(socket);

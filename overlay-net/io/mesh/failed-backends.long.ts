@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, test } from "vitest";
 import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
 import { failureScenarios, greetingServer, restore } from "../test/failure-scenarios.ts";
 import { NamespaceCluster } from "../test/namespace-cluster.ts";
+import { primaryScenarios } from "../test/primary-scenarios.ts";
 
 /* Tests how the kernel retries and resets connections to failed backends. */
 
@@ -11,10 +12,10 @@ describe.each([
 ])("with $nftables", ({ env }) => {
   let cluster: NamespaceCluster;
   beforeAll(async () => {
-    cluster = await NamespaceCluster.start({ env: await env(), server: greetingServer });
+    cluster = await NamespaceCluster.start({ env: await env(), server: greetingServer, hasThirdNode: true });
   }, 300_000);
   afterAll(() => cluster.close());
   beforeEach(() => restore(cluster));
 
-  test.each(Object.entries(failureScenarios))("%s", (_, scenario) => scenario(cluster));
+  test.each(Object.entries({ ...failureScenarios, ...primaryScenarios }))("%s", (_, scenario) => scenario(cluster));
 });

@@ -166,6 +166,7 @@ export class Mesh {
       const attached = this.#options.attached();
       const { self, peers, ports, tasks, networks, resolverPort, rejected } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
+      // The secondaries on the mesh are derived from the ports.
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort, rejected]);
       // Skip the update if its inputs are unchanged. This case is common: most changes affect only a network's
       // services, and the host's rules do not refer to those services.

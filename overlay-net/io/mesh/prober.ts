@@ -8,7 +8,12 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { BackendFailover, type FailoverPlan } from "../../mesh/failover.ts";
 import { LivenessTracker, probeIntervalMs, silenceMs } from "../../mesh/liveness.ts";
-import { encodeAnnouncement, encodeLivenessProbe } from "../../mesh/peer-message.ts";
+import {
+  encodeAnnouncement,
+  encodeLivenessProbe,
+  encodePrimaryReport,
+  type PrimaryReport,
+} from "../../mesh/peer-message.ts";
 import { PeerSocket } from "./peer-socket.ts";
 
 export interface ProberOptions {
@@ -38,9 +43,11 @@ export class Prober {
     number,
     { readonly downTasks: readonly string[]; readonly expiresAt: MonotonicTime }
   >();
+  readonly #reports = new Map<number, PrimaryReport & { readonly expiresAt: MonotonicTime }>();
   #silent: ReadonlyMap<number, number> = new Map();
   #health: PeerHealth = { unreachablePeers: [], lossyPeers: [] };
   #announced = { tasks: "", at: 0 };
+  #reported = { text: "", at: 0 };
   #socket: PeerSocket | undefined;
   #failedRounds = 0;
   #loop = new AbortController();
@@ -66,7 +73,7 @@ export class Prober {
 
   /** Combines the assigned state with the results of the probes. */
   plan(assigned: DesiredDataPlane, assignments: Assignments): FailoverPlan {
-    const peers = { silent: this.#silent, announcements: this.#announcements };
+    const peers = { silent: this.#silent, announcements: this.#announcements, reports: this.#reports };
     const plan = this.#failover.plan(assigned, assignments, peers, realClock.monotonic());
     this.#proxyListener?.(plan.lostMeshAddresses, this.#liveness.isInMinority);
     return plan;
@@ -115,6 +122,7 @@ export class Prober {
       this.#announce(this.#socket, plan, now);
       for (const { nodeIndex, sequence } of this.#liveness.takeDueProbes(now))
         this.#socket.send(nodeIndex, (addresses) => encodeLivenessProbe(addresses, sequence));
+      this.#sendReport(this.#socket, plan, now);
       this.#failedRounds = 0;
     } catch (error) {
       // A single failure is normal when mesh0 is recreated.
@@ -128,7 +136,12 @@ export class Prober {
     let hasChanged = false;
     for (const message of socket.read()) {
       if ("sequence" in message) this.#liveness.recordResponse(message.nodeIndex, message.sequence);
-      else {
+      else if ("report" in message) {
+        const { nodeIndex, report } = message;
+        const previous = this.#reports.get(nodeIndex);
+        hasChanged ||= !isDeepStrictEqual({ ...report, expiresAt: previous?.expiresAt }, previous);
+        this.#reports.set(nodeIndex, { ...report, expiresAt: now + announcementMs.expiry });
+      } else {
         const { nodeIndex, downTasks } = message;
         hasChanged ||= !isDeepStrictEqual(downTasks, this.#announcements.get(nodeIndex)?.downTasks ?? []);
         this.#announcements.set(nodeIndex, { downTasks, expiresAt: now + announcementMs.expiry });
@@ -139,6 +152,8 @@ export class Prober {
       this.#announcements.delete(nodeIndex);
       hasChanged ||= downTasks.length > 0;
     }
+    for (const [nodeIndex, { expiresAt }] of this.#reports)
+      if (expiresAt <= now) hasChanged = this.#reports.delete(nodeIndex);
     if (hasChanged) this.#options.onChange();
   }
 
@@ -147,6 +162,16 @@ export class Prober {
     if (tasks === this.#announced.tasks && (tasks === "" || now < this.#announced.at + announcementMs.repeat)) return;
     for (const { slice } of desired.peers) socket.send(slice, (addresses) => encodeAnnouncement(addresses, downTasks));
     this.#announced = { tasks, at: now };
+  }
+
+  /** An empty report is repeated too, because it shows that none of this node's tasks is a primary. */
+  #sendReport(socket: PeerSocket, { desired, primaries }: FailoverPlan, now: MonotonicTime): void {
+    if (primaries === undefined) return;
+    const report = { primaries, silentNodes: [...this.#liveness.silent.keys()] };
+    const text = JSON.stringify(report);
+    if (text === this.#reported.text && now < this.#reported.at + announcementMs.repeat) return;
+    for (const { slice } of desired.peers) socket.send(slice, (addresses) => encodePrimaryReport(addresses, report));
+    this.#reported = { text, at: now };
   }
 
   #reportChanges({ desired: { peers }, backendNodes }: FailoverPlan): void {

@@ -35,7 +35,7 @@ const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAl
 export class Relay {
   readonly #maxClients: number;
   readonly #listeners = new Map<string, Listener>();
-  readonly #connections = new Set<Socket>();
+  readonly #connections = new Map<Socket, { readonly port: RelayedPort; readonly backend: Backend }>();
   /** Ordered from least to most recently used. */
   readonly #udpSessions = new Map<string, UdpSession>();
 
@@ -48,12 +48,17 @@ export class Relay {
   }
 
   /**
-   * Opens and closes listeners so that the relay listens on exactly these ports. Existing TCP connections are kept. If
-   * a port is already in use, the method opens the remaining ports and then throws.
+   * Opens and closes listeners so that the relay listens on exactly these ports. Existing TCP connections are kept,
+   * except those to a former primary. If a port is already in use, the method opens the remaining ports and then throws.
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const desired = new Map(ports.map((port) => [getListenerKey(port), port]));
     this.#closeUnwantedListeners(desired);
+    for (const [client, { port, backend }] of this.#connections) {
+      if (port.secondaries === undefined) continue;
+      const backends = desired.get(getListenerKey(port))?.backends ?? [];
+      if (!backends.some((candidate) => isSame(candidate, backend))) resetConnection(client);
+    }
     const added = [...desired].filter(([key]) => !this.#listeners.has(key));
     await awaitAll(
       added.map(async ([key, port]) => {
@@ -64,7 +69,7 @@ export class Relay {
 
   close(): void {
     this.#closeUnwantedListeners(new Map());
-    for (const client of this.#connections) resetConnection(client);
+    for (const client of this.#connections.keys()) resetConnection(client);
   }
 
   #closeUnwantedListeners(desired: ReadonlyMap<string, RelayedPort>): void {
@@ -94,7 +99,7 @@ export class Relay {
     }
     const backend = chooseBackend(port, client.remoteAddress ?? "");
     const task = connect({ ...tcpOptions, host: backend.address, port: backend.port });
-    this.#connections.add(client);
+    this.#connections.set(client, { port, backend });
     task.on("error", () => resetConnection(client));
     client.on("close", () => {
       this.#connections.delete(client);

@@ -6,6 +6,7 @@ import { getOverlayPeers, getReturnPeers, overlayLinks, planOverlaySetup } from 
 import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "../../links/peer-table.ts";
 import { buildNotrackRules } from "../../links/subnet-routes.ts";
 import type { AddressMapping, UplinkNetwork } from "../../links/uplink.ts";
+import { hasPrimary } from "../../mesh/detours.ts";
 import { buildReturnPathElements, buildReturnPathRules } from "../../nft/return-path-rules.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "../host/namespace.ts";
 import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
@@ -45,6 +46,7 @@ export class Overlay {
   #table: PeerTable | undefined;
   /** The serialized tasks and nodes that were last applied. */
   #remotes: string | undefined;
+  #isTransit: boolean | undefined;
   #returnPath: { readonly nodeIndex: number; readonly isSupported: boolean } | undefined;
   /** The gateway addresses for which routing has already been enabled. */
   #routedGateways: string | undefined;
@@ -165,6 +167,11 @@ export class Overlay {
   }
 
   async #setRemotes(network: DesiredNetwork, { self, peers: nodes }: DesiredDataPlane): Promise<void> {
+    const isTransit = network.isTransit === true;
+    if (isTransit !== this.#isTransit && (this.#isTransit === true || hasPrimary(network))) {
+      await this.#getStack().change([{ do: "setHairpin", link: linkNames.vxlan, isOn: isTransit }]);
+      this.#isTransit = isTransit;
+    }
     const nodeStates = nodes.map(({ slice, dataPathAddress, isDown }) => [slice, dataPathAddress, isDown]);
     const serializedRemotes = JSON.stringify([network.remotes, network.locals, nodeStates]);
     if (this.#table !== undefined && this.#remotes === serializedRemotes) return;
@@ -209,6 +216,7 @@ export class Overlay {
   #clearCache(): void {
     this.#appliedSettings = undefined;
     this.#routedGateways = undefined;
+    this.#isTransit = undefined;
     this.#table = undefined;
   }
 }

@@ -12,13 +12,13 @@ import { type NamespaceCluster, virtualIp } from "./namespace-cluster.ts";
 type Path = readonly [from: keyof NamespaceCluster["at"], host: string, port: number];
 type Edit = (item: AssignmentItem) => AssignmentItem;
 
-const balancedPaths: readonly Path[] = [
+export const balancedPaths: readonly Path[] = [
   ["client", "10.99.1.2", 8_080],
   ["client", "fd99:1::2", 8_080],
   ["task1", virtualIp, 80],
   ["task1", "fd60::64", 80],
 ];
-const allPaths: readonly Path[] = [
+export const allPaths: readonly Path[] = [
   ...balancedPaths,
   ["node1", "127.0.0.1", 8_080],
   ["task1", "10.99.1.2", 8_080],
@@ -181,13 +181,13 @@ export async function restore(cluster: NamespaceCluster): Promise<void> {
   await waitForBackend(cluster, true);
 }
 
-function cut({ at }: NamespaceCluster): Promise<string> {
+export function cut({ at }: NamespaceCluster): Promise<string> {
   return at.router.sh(
     "nft 'table ip fault { chain c { type filter hook forward priority 0; iifname to2 drop; oifname to2 drop; }; }'",
   );
 }
 
-function heal({ at }: NamespaceCluster): Promise<string> {
+export function heal({ at }: NamespaceCluster): Promise<string> {
   return at.router.sh("nft 'table ip fault; delete table ip fault'");
 }
 
@@ -237,7 +237,7 @@ async function openConnections(cluster: NamespaceCluster): Promise<readonly Clie
   return clients;
 }
 
-async function assertNextLines(clients: readonly Client[], expected: RegExp): Promise<void> {
+export async function assertNextLines(clients: readonly Client[], expected: RegExp): Promise<void> {
   const lines = await Promise.all(clients.map((client) => client.readLine()));
   assert.deepEqual(
     lines.flatMap((line, at) => (expected.test(line) ? [] : `${allPaths[at]?.join(" ")}: ${line}`)),
@@ -246,7 +246,7 @@ async function assertNextLines(clients: readonly Client[], expected: RegExp): Pr
 }
 
 /** A TCP client that prints the received data and its errors. It exits after a minute, or with this process. */
-class Client {
+export class Client {
   readonly send: (line: string) => void;
   readonly #lines: AsyncIterator<string, undefined>;
 
