@@ -32,7 +32,8 @@ export async function describeImmovableServices(cluster: NodeApi, node: Node): P
 
 /**
  * Returns, by service ID, how many of the node's tasks have nowhere to go. A drain leaves some such tasks running, for
- * example with start-first. Services with `skein.min-available` are left out, because that label must block the drain.
+ * example with start-first. Services with `skein.min-available` or a majority to keep are left out, because they must block
+ * the drain.
  */
 export async function countImmovableTasks(cluster: NodeApi, node: Node): Promise<RunningTaskCounts> {
   const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
@@ -40,10 +41,9 @@ export async function countImmovableTasks(cluster: NodeApi, node: Node): Promise
     .filter(({ Spec }) => Number.parseInt(Spec.Labels?.[minAvailableLabel] ?? "0", 10) > 0)
     .map(({ ID }) => ID);
   return new Map(
-    Services.filter(({ ServiceID }) => !protectedIds.includes(ServiceID)).map(({ ServiceID, Tasks, Moves }) => [
-      ServiceID,
-      Moves.reduce((left, move) => left - move.Tasks, Tasks),
-    ]),
+    Services.filter(
+      ({ ServiceID, KeepsMemberMajority }) => KeepsMemberMajority !== true && !protectedIds.includes(ServiceID),
+    ).map(({ ServiceID, Tasks, Moves }) => [ServiceID, Moves.reduce((left, move) => left - move.Tasks, Tasks)]),
   );
 }
 
@@ -91,9 +91,30 @@ async function describeMoves(cluster: NodeApi, node: Node): Promise<string | und
 /** The number of running tasks by service ID. */
 export type RunningTaskCounts = ReadonlyMap<string, number>;
 
+/** Leaves out jobs, and the tasks that fail their `ready` check. */
 export async function countRunningTasks(cluster: NodeApi): Promise<RunningTaskCounts> {
   const services = (await listServices(cluster)).filter(({ JobStatus }) => JobStatus === undefined);
-  return new Map(services.map(({ ID, ServiceStatus }) => [ID, ServiceStatus?.RunningTasks ?? 0]));
+  const unready = Map.groupBy(
+    (await listRunningTasks(cluster)).filter(({ Status }) => Status.Checks?.Ready?.Passing === false),
+    ({ ServiceID }) => ServiceID,
+  );
+  return new Map(
+    services.map(({ ID, ServiceStatus }) => [
+      ID,
+      Math.max(0, (ServiceStatus?.RunningTasks ?? 0) - (unready.get(ID)?.length ?? 0)),
+    ]),
+  );
+}
+
+/** Returns the IDs of the nodes that run the primary of a service. */
+export async function listPrimaryNodes(cluster: NodeApi): Promise<ReadonlySet<string>> {
+  const tasks = await listRunningTasks(cluster);
+  return new Set(tasks.flatMap(({ NodeID, Status }) => (Status.Checks?.Primary?.Passing === true && NodeID) || []));
+}
+
+function listRunningTasks(cluster: NodeApi): Promise<readonly Task[]> {
+  const filters = encodeURIComponent(JSON.stringify({ "desired-state": { running: true } }));
+  return cluster.get<readonly Task[]>(`/tasks?filters=${filters}`);
 }
 
 /**
@@ -106,11 +127,13 @@ export async function waitForServices(
   before: RunningTaskCounts | "all",
 ): Promise<void> {
   await waitUntil(session, "the services to recover", timeoutMs, async () => {
+    const counts = await countRunningTasks(cluster);
     const degradedServices = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {
       if (JobStatus !== undefined) return [];
       const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-      return RunningTasks < Math.min(DesiredTasks, before === "all" ? DesiredTasks : (before.get(ID) ?? 0))
-        ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks`
+      const ready = counts.get(ID) ?? 0;
+      return ready < Math.min(DesiredTasks, before === "all" ? DesiredTasks : (before.get(ID) ?? 0))
+        ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks${ready < RunningTasks ? ` (${ready} ready)` : ""}`
         : [];
     });
     return degradedServices.length === 0 ? undefined : degradedServices.join(", ");

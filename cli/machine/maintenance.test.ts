@@ -289,6 +289,30 @@ describe("reboot", () => {
     expect(error ?? "").toMatch(reboots ? /^$/ : /tasks of web[\s\S]*reboot --allow-quorum-loss m1/);
   });
 
+  test("does not reboot a node while it runs a member that the majority needs", async () => {
+    const fleet = new FakeFleet("m1 w1");
+    const responses: Record<string, unknown> = {
+      services: [{ ID: "s", Spec: { Name: "pg" } }],
+      tasks: [{ ServiceID: "s", DesiredState: "running", Status: { State: "running" } }],
+      outage: { Services: [{ ServiceID: "s", Tasks: 1, Moves: [], Reasons: [], KeepsMemberMajority: true }] },
+    };
+    fleet.respond = (route) => responses[route.split("/").at(-1) ?? ""];
+    await expect(reboot(fleet, ["w1"])).rejects.toThrow(/still runs tasks of pg/);
+    expect(listEvents(fleet, /^reboot/)).toBe("");
+  });
+
+  test("reboots the node of a primary last, and stops while a task is not ready again", async () => {
+    const fleet = new FakeFleet("m1 w1 w2");
+    const ServiceStatus = { RunningTasks: 1, DesiredTasks: 1 };
+    fleet.respond = (route) => {
+      const Checks = { Primary: { Passing: true }, Ready: { Passing: !fleet.events.includes("reboot w2") } };
+      if (route.endsWith("/tasks")) return [{ ServiceID: "s", NodeID: "w1", Status: { Checks } }];
+      return route.endsWith("/services") ? [{ ID: "s", Spec: { Name: "pg" }, ServiceStatus }] : undefined;
+    };
+    await expect(reboot(fleet, ["w1", "w2"])).rejects.toThrow(/pg runs 1 of 1 tasks \(0 ready\)/);
+    expect(listEvents(fleet, /^reboot/)).toBe("reboot w2");
+  });
+
   test("refuses to reboot a manager when another manager is unreachable", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.server("m3").isOff = true;

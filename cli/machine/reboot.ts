@@ -5,6 +5,7 @@ import {
   countImmovableTasks,
   countRunningTasks,
   describeImmovableServices,
+  listPrimaryNodes,
   type RunningTaskCounts,
   waitForServices,
   waitUntilDrained,
@@ -41,9 +42,11 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const nodes = await listNodes(request.api);
   const { found, problems } = names === "all" ? { found: nodes, problems: [] } : resolveNodes(nodes, names);
   const results = await Promise.all(found.map((node) => connectNode(request, node)));
+  const primaryNodes = await listPrimaryNodes(request.api);
+  const getRank = (member: Member): number => getRebootRank(member, primaryNodes);
   const members = results
     .filter((result) => typeof result !== "string")
-    .sort((left, right) => getRebootRank(left) - getRebootRank(right) || left.name.localeCompare(right.name));
+    .sort((left, right) => getRank(left) - getRank(right) || left.name.localeCompare(right.name));
   // In the quorum check, treat a manager as reachable if an earlier command was interrupted while rebooting it. This is
   // safe, because that reboot is completed before any other reboot starts.
   const nodesAfterRecovery = withManagersMarkedReachable(
@@ -151,10 +154,14 @@ function readInterruptedReboot({ Spec }: Node) {
     : { availability, bootId };
 }
 
-/** Sorts the leader after the other managers, so that the reboots cause only one election. */
-function getRebootRank({ node }: Member): number {
+/**
+ * Sorts the leader after the other managers, so that the reboots cause only one election. The node of a primary comes
+ * last, because a failover of a database takes longer than an election.
+ */
+function getRebootRank({ node }: Member, primaryNodes: ReadonlySet<string>): number {
   if (readInterruptedReboot(node) !== undefined) return 0;
   if (describeHealthProblem(node) !== undefined) return 1;
+  if (primaryNodes.has(node.ID)) return 5;
   if (!isManager(node)) return 4;
   return node.ManagerStatus?.Leader === true ? 3 : 2;
 }

@@ -433,6 +433,8 @@ export interface ServiceOutage {
   readonly Tasks: number;
   readonly Moves: readonly { readonly NodeID: string; readonly Hostname: string; readonly Tasks: number }[];
   readonly Reasons: readonly string[];
+  /** Set for a set of members that keeps a majority by default, and has a member on another node. */
+  readonly KeepsMemberMajority?: true;
 }
 
 /** `GET /skein/v1/services/{id}/rebalance`. */

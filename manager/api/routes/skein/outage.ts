@@ -1,9 +1,12 @@
+import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import type * as answer from "../../../../model/api/responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { getMinAvailable, minAvailableLabel } from "../../../../model/labels/min-available.ts";
 import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
 import { isVoter } from "../../../../model/node/voter.ts";
+import { isLive } from "../../../../model/task/task.ts";
 import { loadManagerFeatures } from "../../../features/registry.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
@@ -35,7 +38,9 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     ...(isDrain && { Drain: true }),
     KeepsMajority: isDrain || !isVoter(node) || remainingVoterCount * 2 > voters.length,
     ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
-    Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
+    Services: manager
+      .outage(node.id, isDrain ? "drain" : "failure")
+      .map((service) => convertOutage(service, view, node.id)),
   };
   if (!checksDns) return json(200, outage);
   const warnings = await Promise.all(
@@ -44,7 +49,11 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   return json(200, { ...outage, Warnings: warnings.flat() } satisfies answer.Outage);
 }
 
-function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view: View): answer.ServiceOutage {
+function convertOutage(
+  { serviceId, tasks, moves, reasons }: ServiceOutage,
+  view: View,
+  nodeId: NodeId,
+): answer.ServiceOutage {
   return {
     ServiceID: serviceId,
     ServiceName: view.service(serviceId)?.spec.Name ?? "",
@@ -56,5 +65,13 @@ function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view
       })
       .sort((left, right) => (left.Hostname < right.Hostname ? -1 : 1)),
     Reasons: reasons,
+    ...(keepsMemberMajority(view, serviceId, nodeId) && { KeepsMemberMajority: true }),
   };
+}
+
+/** Members that all share one node cannot stay available during its reboot, so they must not block that reboot. */
+function keepsMemberMajority(view: View, serviceId: ServiceId, nodeId: NodeId): boolean {
+  const spec = view.service(serviceId)?.spec;
+  if (spec === undefined || spec.Labels[minAvailableLabel] !== undefined || getMinAvailable(spec) === 0) return false;
+  return [...view.tasksOfService(serviceId)].some((task) => isLive(task) && (task.nodeId ?? nodeId) !== nodeId);
 }
