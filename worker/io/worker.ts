@@ -20,7 +20,7 @@ import {
 } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { exitedOnItsOwn, isTerminal } from "../../model/task/task.ts";
-import { getActiveAssignments, isReportedDown } from "../active-assignments.ts";
+import { changesTraffic, getActiveAssignments, isReportedDown } from "../active-assignments.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { DataPlane } from "../data-plane.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -707,7 +707,7 @@ class WorkerImpl implements Worker {
 
   #onReport(report: TaskReport, previous: TaskReport | undefined): void {
     const isWanted = this.#executor.records.get(report.taskId)?.context.item?.desiredState === "running";
-    if (isWanted && isReportedDown(report) !== isReportedDown(previous)) this.#updateDataPlane();
+    if (isWanted && changesTraffic(report, previous)) this.#updateDataPlane();
     this.#session.report(report, { starting: this.#executor.starting });
     if (report.state === "running" && this.#isRunningTaskWithRoute(this.#assignments.get(`task/${report.taskId}`)))
       this.#runInBackground(this.#openPorts());
