@@ -15,7 +15,7 @@ export function describeStandby(status: StandbyStatus): string {
   const parts = [
     Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
     ...(Copy?.MissedRestoreAt === undefined ? [] : [`it is from before the restore at ${Copy.MissedRestoreAt}`]),
-    ...(IsSourceLost ? [`it cannot be refreshed, because the data on ${Source.Hostname} is unavailable`] : []),
+    ...(IsSourceLost ? [`it cannot be refreshed, because the data on ${Source.Hostname} is ${status.IsVolumeOutdated ? "outdated" : "unavailable"}`] : []),
     ...(Copy && !IsSourceLost && IntervalSeconds !== undefined
       ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}`]
       : []),
@@ -61,6 +61,8 @@ export function describeFailover(status: StandbyStatus): string {
     Copy.MissedRestoreAt === undefined
       ? ""
       : ` The copy is from before the restore at ${Copy.MissedRestoreAt}, so the failover undoes that restore.`;
+  if (status.IsVolumeOutdated)
+    return `The data of ${replica} on ${formatSource(status)} is outdated, and stays there as an old copy. ${copy}.${restore}${warning}`;
   const caution = status.IsVolumeMissing
     ? "If the volume's disk is only unmounted, mounting it loses nothing."
     : `If ${formatSource(status)} is down but powered on, the task may be accepting writes, and repairing the node loses nothing.`;

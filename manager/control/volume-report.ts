@@ -13,7 +13,6 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isLeftover } from "../../model/operation/staging.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { isLive } from "../../model/task/task.ts";
 import {
   getReservation,
   isChosenCopy,
@@ -34,6 +33,7 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import { isBeingReplaced } from "../volume/recovery.ts";
+import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../volume/restored-copies.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**
@@ -64,9 +64,11 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
     const id = volumeId(node.id, volume.name);
     const reported = { ...volume, id, nodeId: node.id, hostname: getHostname(node), storeId: inventory.storeId };
     const event = before === undefined ? ({ kind: "record" } as const) : classifyReport(draft, before, reported);
+    const isRestored = before !== undefined && hasEarlierMark(draft, before, volume);
     if (event !== undefined) applyCopyEvent(draft, before ?? { ...reported, meta: newMeta(now) }, event);
     const after = draft.volume(id);
-    if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);
+    if (after !== undefined && isRestored) markAsBehind(draft, after, after.mark?.at ?? 0, now);
+    else if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);
     if (before === undefined && (previous === undefined || previous.isOverdue === true))
       retireIfReplaced(draft, id, now);
     stopTasksIfOutdated(draft, id, now);
@@ -171,14 +173,5 @@ function applyMark(draft: Draft, copy: Volume, mark: VolumeMark, now: Instant): 
     applyCopyEvent(draft, other, { kind: "mark", mark: { at, isSuperseded: true, replacedBy: copy.hostname } });
     // After a state restore, the other node's report may still show that the data has moved back since then.
     if (draft.volumeReport(other.nodeId)?.isFromBackup !== true) stopTasksIfOutdated(draft, other.id, now);
-  }
-}
-
-function stopTasksIfOutdated(draft: Draft, id: string, now: Instant): void {
-  const copy = draft.volume(id);
-  if (copy === undefined || !isOutdatedCopy(copy)) return;
-  for (const task of findMountingTasks(draft, copy).filter(isLive)) {
-    const neverStarted = task.desiredState === "ready" && { neverStarted: true };
-    draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
 }

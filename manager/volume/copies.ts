@@ -217,7 +217,9 @@ export function getVolumeStoreBinding(
     const copy = view.volume(volumeId(nodeId, name));
     const hasData = copy?.content === "data" && attractsTasks(copy);
     const directoryId = hasData ? copy.directoryId : undefined;
-    return { name, hasData, decidedAt: copy?.decidedAt ?? 0, ...(directoryId !== undefined && { directoryId }) };
+    const decidedAt = copy?.decidedAt ?? 0;
+    const marked = hasData && copy.mark?.at === decidedAt && { markedAt: decidedAt };
+    return { name, hasData, decidedAt, ...(directoryId !== undefined && { directoryId }), ...marked };
   });
   return { volumeStoreId: report.storeId, expectedVolumes };
 }

@@ -5,8 +5,10 @@ import type { Service } from "../../model/service/service.ts";
 import {
   attractsTasks,
   getOldCopy,
+  getRestoredTime,
   getRetirementTime,
   getSuccessorHost,
+  isBehindCopy,
   isDeletedCopy,
   isOutdatedCopy,
   isPermanentOldCopy,
@@ -116,9 +118,24 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
   return `to use the data on ${other.hostname}, run "${formatUseCommand(lost, other.hostname)}"`;
 }
 
-/** Explains the wait for copies on one node whose replacement is missing from a recovered cluster state. */
+/** Explains the wait for copies on one node that have gone back in time. `alternative` offers the newest other copy. */
+export function explainBehindCopies(copies: readonly [Volume, ...Volume[]], alternative?: string): string {
+  const [{ hostname }] = copies;
+  const dataAt = Math.min(...copies.map((copy) => getRestoredTime(copy) ?? 0));
+  const state =
+    dataAt === 0
+      ? "it was recreated, or restored from a snapshot of unknown age"
+      : `it was restored to an earlier state, and its last known writes are from ${new Date(dataAt).toISOString()}`;
+  const flag = copies.some(({ content }) => content === "empty") ? " --empty" : "";
+  const keep = `to continue with the data on ${hostname}, run "${formatUseCommand(copies, hostname)}${flag}"`;
+  const subject = `volume ${copies.map(({ name }) => name).join(", ")} on ${hostname}`;
+  return [`${subject} is outdated: ${state}`, alternative ?? [], keep].flat().join("; ");
+}
+
+/** Explains the wait for outdated copies on one node. Their replacement may be missing from a recovered cluster state. */
 export function explainOutdatedCopies(view: View, copies: readonly [Volume, ...Volume[]]): string {
   const [first] = copies;
+  if (isBehindCopy(first)) return explainBehindCopies(copies);
   const { replaced, isConfirmed } = findReplacements(view, first);
   const newest = replaced.at(-1) ?? first;
   const successor = getSuccessorHost(newest);

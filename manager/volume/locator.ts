@@ -13,6 +13,7 @@ import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
   getCopyState,
+  isBehindCopy,
   isChosenCopy,
   isDeletedCopy,
   isOutdatedCopy,
@@ -38,7 +39,7 @@ import {
   formatOtherCopyHint,
   formatSplitVolumesHint,
 } from "./hints.ts";
-import { formatLostDataHint } from "./recovery.ts";
+import { explainRestoredReplica, formatLostDataHint } from "./recovery.ts";
 import { listVolumeGroupNodes } from "./volume-groups.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
@@ -285,6 +286,10 @@ export class VolumeLocator {
     if (copy === undefined) return anyNodeLocation;
     if (detachedCopies.length === 0) {
       const [outdated, ...more] = copies.filter(isOutdatedCopy);
+      if (outdated !== undefined && isBehindCopy(outdated)) {
+        const replica = { service: this.#service, slot };
+        return { kind: "wait", reason: explainRestoredReplica(this.#view, [outdated, ...more], replica) };
+      }
       if (outdated !== undefined)
         return { kind: "wait", reason: explainOutdatedCopies(this.#view, [outdated, ...more]) };
       const unconfirmed = copies.filter((each) => getCopyState(each).kind === "unconfirmed");

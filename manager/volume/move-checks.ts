@@ -17,6 +17,7 @@ import {
   attractsTasks,
   getOldCopy,
   getReservation,
+  isBehindCopy,
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
@@ -208,7 +209,7 @@ export function listReservedTogether(view: View, copy: Volume): readonly Volume[
 }
 
 /**
- * Returns the hostname of a current copy that was deleted, or whose node is down or removed. The copy that a failed move
+ * Returns the hostname of a current copy that was deleted or has gone back in time, or whose node is down or removed. The copy that a failed move
  * has installed must then stay. The source of that move counts even after a user has abandoned it.
  */
 export function findLostSource(view: View, installed: Volume): string | undefined {
@@ -218,7 +219,8 @@ export function findLostSource(view: View, installed: Volume): string | undefine
 }
 
 function findLostSourceOfCopy(view: View, installed: Volume): string | undefined {
-  const isLost = (copy: Volume): boolean => isDetached(view, copy) || view.node(copy.nodeId)?.status.state === "down";
+  const isLost = (copy: Volume): boolean =>
+    isDetached(view, copy) || isBehindCopy(copy) || view.node(copy.nodeId)?.status.state === "down";
   const lostHost = getReservation(installed)?.lostHost;
   if (lostHost !== undefined) return lostHost;
   const from = findMoveSource(view, installed);

@@ -33,6 +33,7 @@ import {
 } from "./copies.ts";
 import {
   describeMovedCopy,
+  explainBehindCopies,
   formatSlotFlag,
   formatUseSpareCopy,
   formatVolumeRollbackHint,
@@ -77,6 +78,27 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const lastResort = `start with an empty volume by running "skein volume forget ${names.join(" ")} --node ${hostname}"`;
   if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
   return `if the data is permanently lost, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
+}
+
+/** Offers both choices for a replica whose copies have gone back in time: the newest other copy, or these copies. */
+export function explainRestoredReplica(
+  view: View,
+  copies: readonly [Volume, ...Volume[]],
+  { service, slot }: { readonly service: Service; readonly slot: number },
+): string {
+  const [{ hostname, nodeId }] = copies;
+  const node = getTemplateNode(nodeId, view.node(nodeId), hostname);
+  const names = getVolumeNames(getNextTask(getServingService(service), slot), node);
+  const lost = { names, hostname, serviceName: service.spec.Name, labels: service.spec.Labels, slot };
+  const spares = findReplicaCopies(view, lost).map((spare) => ({
+    dataAt: spare.dataAt,
+    advice: `select the old copy with ${formatUseSpareCopy(view, lost, spare)}`,
+  }));
+  const [best] = [...listStandbyRecoveries(view, lost), ...spares].sort((left, right) => right.dataAt - left.dataAt);
+  return explainBehindCopies(
+    copies,
+    best && `to continue with the data from ${new Date(best.dataAt).toISOString()}, ${best.advice}`,
+  );
 }
 
 /** Returns the advice for a copy that these services need, if its node is down or no longer has the data. */

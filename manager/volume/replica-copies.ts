@@ -42,7 +42,7 @@ export function findReplicaCopies(view: View, { names, hostname }: ReplicaData):
 }
 
 /** Returns the copies that the copy on `hostname` has replaced, directly or over several moves. */
-function listPredecessors(view: View, name: string, hostname: string): readonly Volume[] {
+export function listPredecessors(view: View, name: string, hostname: string): readonly Volume[] {
   return [...view.volumesNamed(name)]
     .filter((each) => !servesTasks(each))
     .filter((copy) => {

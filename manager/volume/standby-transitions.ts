@@ -4,6 +4,7 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
+import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { Standby } from "../../model/volume/standby.ts";
 
 /* The only module that writes standby rows. See docs/internals/volumes.md for the transitions. */
@@ -24,7 +25,9 @@ export interface RefreshResult {
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
   readonly directoryTimes?: readonly number[];
+  readonly nestedTimes?: NonNullable<Standby["nestedTimes"]>;
   readonly directoryIds?: readonly string[];
+  readonly refreshCounts?: readonly RefreshCount[];
   readonly error?: string;
   readonly taskError?: string;
 }
@@ -43,7 +46,14 @@ export type StandbyEvent =
   | StandbyResult
   /** `record` stores a new standby, or a change that does not affect the state. */
   | { readonly kind: "record" | "drop" | "retire" | "discard" | "commit" | "restore" }
-  | { readonly kind: "report"; readonly to: NodeId; readonly capturedAt: Instant }
+  /** The source has gone back in time. */
+  | { readonly kind: "keep-newer" }
+  | {
+      readonly kind: "report";
+      readonly to: NodeId;
+      readonly capturedAt: Instant;
+      readonly refreshCounts?: readonly RefreshCount[];
+    }
   | { readonly kind: "install"; readonly isInPlace: boolean };
 
 /** Applies an event to a standby, which need not be stored yet. */
@@ -73,6 +83,8 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
       return { ...standby, retiredAt: now };
     case "emptied":
       return { ...withEmptiedVolumes(standby, event), retiredAt: now };
+    case "keep-newer":
+      return { ...standby, isNewerThanSource: true, retiredAt: now };
     case "discard":
       return omit(standby, ["capturedAt"]);
     case "install":
@@ -103,10 +115,11 @@ function withEmptiedVolumes(standby: Standby, { names, wipedNames = [] }: Emptie
   return { ...standby, emptiedVolumes, ...(wipedVolumes.length > 0 && { wipedVolumes }) };
 }
 
-function withReport(standby: Standby, { to, capturedAt }: StandbyEvent & { kind: "report" }): Standby {
-  if (to === standby.to) return { ...omit(standby, ["isMissing"]), capturedAt };
+function withReport(standby: Standby, event: StandbyEvent & { kind: "report" }): Standby {
+  const reported = omit(event, ["kind"]);
+  if (event.to === standby.to) return { ...omit(standby, ["isMissing"]), ...reported };
   // This also revives a discarded copy, because the other copies may have been lost while the host was absent.
-  const rejoined = { ...omit(standby, ["isMissing", "error", "targetFailures"]), to, capturedAt };
+  const rejoined = { ...omit(standby, ["isMissing", "error", "targetFailures"]), ...reported };
   // The reservations of an interrupted failover are void for the new ID, so only a switch in place can be undone.
   return standby.isInPlace === true ? rejoined : omit(rejoined, ["isInstalling"]);
 }

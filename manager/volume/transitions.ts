@@ -33,6 +33,8 @@ type NodeEvent =
   /** An empty disk has taken the place of the volume's disk. */
   | { readonly kind: "blank-disk" }
   | { readonly kind: "mark"; readonly mark: VolumeMark }
+  /** The files have gone back to `dataAt`, and a newer copy exists. */
+  | { readonly kind: "fall-behind"; readonly dataAt: Instant; readonly decidedAt: Instant; readonly now: Instant }
   /** A task may have written to the empty volume. */
   | { readonly kind: "mount" }
   | { readonly kind: "run"; readonly now: Instant }
@@ -72,7 +74,15 @@ export function applyCopyEvent(store: CopyStore, copy: Volume, event: CopyEvent)
 
 const reservationFields = ["reservedBy", "movedFrom", "lostSource"] as const;
 const expiryFields = ["expiresAt", "fingerprint"] as const;
-const retirementFields = ["isStale", "supersededAt", ...expiryFields, "keptFor", "copiedAt", "replacedBy"] as const;
+const retirementFields = [
+  "isStale",
+  "supersededAt",
+  ...expiryFields,
+  "keptFor",
+  "copiedAt",
+  "replacedBy",
+  "behind",
+] as const;
 
 function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefined {
   switch (event.kind) {
@@ -92,6 +102,10 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
       return { ...omit(copy, ["isUnmounted"]), isDeleted: true };
     case "mark":
       return withMark(copy, event.mark);
+    case "fall-behind": {
+      const { dataAt, decidedAt, now } = event;
+      return { ...omit(copy, ["isChosen"]), supersededAt: now, decidedAt, behind: { dataAt } };
+    }
     case "mount":
       return { ...copy, content: "mounted" };
     case "run": {

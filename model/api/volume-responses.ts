@@ -107,6 +107,8 @@ export interface StandbyStatus {
   readonly IsSourceLost: boolean;
   /** Set if the source node is ready, but a volume was deleted there or its disk is not mounted. */
   readonly IsVolumeMissing?: true;
+  /** Set if a volume of the source has gone back in time, for example with a snapshot of its node. */
+  readonly IsVolumeOutdated?: true;
   /** The node that has the copy, or is receiving the first copy. Absent if no node is suitable. */
   readonly Target?: { readonly NodeID: string; readonly Hostname: string };
   /** Absent if there is no complete copy. The copy contains every write from before `CapturedAt`. */

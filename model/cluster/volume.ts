@@ -66,6 +66,11 @@ export interface Volume extends ReportedVolume {
   readonly isDeleted?: boolean;
   /** Set if a deleted volume has files again. Tasks wait for `skein volume use`, because the files may be incomplete. */
   readonly isUnconfirmed?: true;
+  /**
+   * Set with `supersededAt` if the files have gone back in time. `dataAt` is the last refresh or decision of which the
+   * copy has a record, or 0.
+   */
+  readonly behind?: { readonly dataAt: Instant };
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
   readonly decidedAt?: Instant;
   /** The hostname of the node whose copy took the place of this copy. */
@@ -84,7 +89,7 @@ export interface ReportedVolume {
   readonly isUnmounted?: boolean;
   /** True for a temporary volume of a move or a restore. */
   readonly isStaging?: boolean;
-  /** Changes when the volume is removed and created again, even if that happens between two reports. */
+  /** Changes when the volume is removed and created again, even between two reports. A copy of its directory keeps it. */
   readonly directoryId?: string;
 }
 

@@ -1,4 +1,4 @@
-import type { InspectedVolume } from "../volume/emptied-volumes.ts";
+import { type InspectedVolume, maxNestedDirectories } from "../volume/emptied-volumes.ts";
 import type { RemovalOutcome } from "../volume/move.ts";
 import {
   initialMoveProgress,
@@ -6,10 +6,16 @@ import {
   type OutsideDataReport,
   type SourceReport,
 } from "../volume/move-protocol.ts";
+import type { DirectoryTimes } from "../volume/standby.ts";
 import { outsideDataList } from "./outside-data.ts";
 import { boundedString, choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
+
+const directoryTimes = objectSchema<DirectoryTimes>(
+  { path: boundedString(1_024), firstCreatedAt: count, lastCreatedAt: count },
+  { defaults: { path: "", firstCreatedAt: 0, lastCreatedAt: 0 } },
+);
 
 export const inspectedVolumeFields = {
   labels,
@@ -18,6 +24,8 @@ export const inspectedVolumeFields = {
   directoryId: boundedString(255),
   firstCreatedAt: count,
   lastCreatedAt: count,
+  createdAt: count,
+  nested: list(directoryTimes, maxNestedDirectories),
 } as const;
 
 export function parseSourceReport(json: unknown): SourceReport {

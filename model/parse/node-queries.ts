@@ -21,6 +21,7 @@ import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
 import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";
 import type { MarkRequest } from "../volume/mark.ts";
 import type { MoveProgress, OutsideDataReport, VolumesQuery } from "../volume/move-protocol.ts";
+import type { RefreshCount } from "../volume/refresh-count.ts";
 import type { StorageReport } from "../volume/standby-protocol.ts";
 import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
 import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
@@ -29,7 +30,7 @@ import { parseImageStoreReport } from "./image-message.ts";
 import { parseArchivedLogs, parseDaemonLog, parseHealthOutput } from "./log-message.ts";
 import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
 import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus } from "./proxy-message.ts";
-import { parseStorageReport } from "./standby-message.ts";
+import { parseRefreshCounts, parseStorageReport } from "./standby-message.ts";
 import { parseTaskTrafficReply } from "./task-traffic.ts";
 import { parseCurrentUsage, parsePastUsage } from "./usage-message.ts";
 import { type InventoryReply, parseInventoryReply, parseVolumeUsage } from "./volume-message.ts";
@@ -116,6 +117,11 @@ export const fingerprintsQuery = new NodeQuery<VolumesQuery, readonly string[]>(
 export const standbyCopyQuery = new NodeQuery<string, boolean>("standby-copy", (json) => json === true);
 /** Takes an ID from `VolumeInventory.standbyIds`. */
 export const standbyStorageQuery = new NodeQuery<string, StorageReport>("standby-storage", parseStorageReport);
+/** Takes the names of volumes, and leaves out the volumes that do not exist. */
+export const refreshCountsQuery = new NodeQuery<readonly string[], readonly RefreshCount[]>(
+  "refresh-counts",
+  parseRefreshCounts,
+);
 
 export const backupJobQuery = new NodeQuery<JobPoll, JobReport>("backupJob", parseJobReport);
 /** Returns an empty list if the repository does not exist. Takes no lock. */

@@ -1,3 +1,4 @@
+import { createCount, type RefreshCount } from "../volume/refresh-count.ts";
 import type {
   CaptureReport,
   InstallReport,
@@ -12,6 +13,22 @@ import { name as volumeName } from "./volume-message.ts";
 /* These functions validate the responses of nodes about standby copies. They throw BAD_REQUEST. */
 
 const captureId = boundedString(64);
+
+const refreshCounts = list(
+  objectSchema<RefreshCount>(
+    { name: volumeName, decidedAt: count, number: count, at: count },
+    { defaults: createCount("") },
+  ),
+  100,
+);
+
+export function parseRefreshCounts(json: unknown): readonly RefreshCount[] {
+  const schema = objectSchema<{ readonly counts: readonly RefreshCount[] }>(
+    { counts: refreshCounts },
+    { defaults: { counts: [] } },
+  );
+  return readDocument(schema, { counts: json }).counts;
+}
 
 export function parseStageReport(json: unknown): StageReport {
   const volume = objectSchema<StageReport["volumes"][number]>(inspectedVolumeFields, {
@@ -43,7 +60,7 @@ export function parseStorageReport(json: unknown): StorageReport {
     { defaults: { name: "" } },
   );
   const copy = objectSchema<StoredCopy>(
-    { capturedAt: count, volumes: list(volume, 100), stack: volumeName },
+    { capturedAt: count, volumes: list(volume, 100), stack: volumeName, refreshCounts },
     { defaults: { capturedAt: 0, volumes: [] } },
   );
   return readDocument(objectSchema<StorageReport>({ copy }, { defaults: {} }), json);

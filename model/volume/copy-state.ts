@@ -130,11 +130,21 @@ export function isDeletedCopy(copy: Volume | undefined): boolean {
 }
 
 /**
- * Whether only a node's mark says that the copy was replaced, as happens after the cluster state is restored. Tasks
- * wait for such a copy until a user selects a copy, because the replacement may be lost or unknown to the cluster.
+ * Whether the copy has gone back in time, or only a node's mark says that it was replaced, as happens after the cluster
+ * state is restored. Tasks wait until a user selects a copy, because the newer copy may be lost or unwanted.
  */
 export function isOutdatedCopy(copy: Volume): boolean {
   return getExistingState(copy).kind === "outdated";
+}
+
+/** Whether the copy is outdated because it has gone back in time, for example with a snapshot of its node. */
+export function isBehindCopy(copy: Volume | undefined): boolean {
+  return copy?.behind !== undefined && isOutdatedCopy(copy);
+}
+
+/** Returns the time to which an outdated or old copy has gone back. It is 0 if the copy has no record of any time. */
+export function getRestoredTime(copy: Volume): Instant | undefined {
+  return mayBeMounted(copy) ? undefined : copy.behind?.dataAt;
 }
 
 export function getReservation(copy: Volume | undefined): Reservation | undefined {
@@ -155,7 +165,10 @@ export function getSuccessorHost(copy: Volume | undefined): string | undefined {
 
 /** Returns the time up to which a retired copy received its service's writes, at the latest. */
 export function getRetirementTime(copy: Volume): Instant | undefined {
-  return !servesTasks(copy) ? (copy.copiedAt ?? copy.supersededAt ?? copy.decidedAt) : undefined;
+  if (servesTasks(copy)) return undefined;
+  const restoredTime = getRestoredTime(copy);
+  if (restoredTime !== undefined) return copy.copiedAt ?? (restoredTime || copy.meta.createdAt);
+  return copy.copiedAt ?? copy.supersededAt ?? copy.decidedAt;
 }
 
 /** Returns whether this copy of the volume may contain node-local data, and tasks follow it. */

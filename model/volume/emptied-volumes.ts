@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { movedByLabel, type SourceReport } from "./move-protocol.ts";
-import { lastCopyRetentionMs, type Standby } from "./standby.ts";
+import { type DirectoryTimes, lastCopyRetentionMs, type Standby } from "./standby.ts";
 
 /*
  * A wiped data volume looks the same as a spool whose last job is done. Refreshes and moves therefore continue when one
@@ -14,6 +14,17 @@ export interface VolumeOrigin {
   /** The earliest and the latest creation time of the top-level directories, on the node's clock. */
   readonly firstCreatedAt?: number;
   readonly lastCreatedAt?: number;
+  /** The same times for directories further down. */
+  readonly nested?: readonly DirectoryTimes[];
+  /** The creation time of the volume itself. It changes if the volume is copied to another disk. */
+  readonly createdAt?: number;
+}
+
+export const maxNestedDirectories = 12;
+
+/** Returns a time after which neither the volume nor a top-level directory was created, or 0 if it has no directory. */
+export function getLatestCreation({ lastCreatedAt = 0, createdAt = 0 }: VolumeOrigin = {}): number {
+  return lastCreatedAt && Math.max(lastCreatedAt, createdAt);
 }
 
 /** A volume as its node describes it at the start of a refresh or a move. */
@@ -75,5 +86,10 @@ function hasStartedOver(standby: Standby, name: string, volume: InspectedVolume,
   const [id = "", lastCreatedAt = 0] = [standby.directoryIds?.[index], standby.directoryTimes?.[index]];
   // A move back to the source also creates the volume again, but with its files.
   if (id !== "" && (volume.directoryId ?? id) !== id) return !(movedByLabel in volume.labels);
-  return isDatabase && lastCreatedAt > 0 && (volume.firstCreatedAt ?? 0) > lastCreatedAt;
+  // A copy to another disk makes all directories new, including that of the volume.
+  if (!isDatabase || lastCreatedAt === 0 || (volume.createdAt ?? 0) > lastCreatedAt) return false;
+  const isRenewed = (before: DirectoryTimes): boolean =>
+    volume.nested?.some(({ path, firstCreatedAt }) => path === before.path && firstCreatedAt > before.lastCreatedAt) ===
+    true;
+  return (volume.firstCreatedAt ?? 0) > lastCreatedAt || (standby.nestedTimes?.[index] ?? []).some(isRenewed);
 }

@@ -3,6 +3,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { InspectedVolume } from "./emptied-volumes.ts";
 import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
+import type { RefreshCount } from "./refresh-count.ts";
 
 /*
  * The leader refreshes a standby copy with the operations stage, open, capture, send and publish, in that order. They
@@ -21,6 +22,8 @@ export interface StoredCopy {
   readonly volumes: readonly { readonly name: string; readonly bytes?: number }[];
   /** The stack label of the volumes. */
   readonly stack?: string;
+  /** See `Standby`. */
+  readonly refreshCounts?: readonly RefreshCount[];
 }
 
 /** `copy` is absent if the node has only a snapshot, an incomplete copy or no files. */
@@ -33,8 +36,14 @@ export type StandbyStep =
   | { readonly kind: "stage"; readonly serviceId: string }
   /** Source: completes the snapshot while the task is paused. Responds with a `CaptureReport`. */
   | { readonly kind: "capture"; readonly serviceId: string; readonly captureId: string; readonly maxPauseMs: number }
-  /** Source: sends the snapshot. `baseId` is the capture that the spare generation contains, or empty. */
-  | { readonly kind: "send"; readonly to: NodeId; readonly captureId: string; readonly baseId: string }
+  /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
+  | {
+      readonly kind: "send";
+      readonly to: NodeId;
+      readonly captureId: string;
+      readonly baseId: string;
+      readonly refreshCounts?: readonly RefreshCount[];
+    }
   /** Target: advances the time of the current generation if it has this capture. Responds with whether it has. */
   | { readonly kind: "confirm"; readonly captureId: string; readonly capturedAt: Instant }
   /** Target: accepts data for this capture. Responds with the `baseId`. A first copy starts from the standby `seedId`. */
@@ -45,6 +54,7 @@ export type StandbyStep =
       readonly captureId: string;
       readonly capturedAt: Instant;
       readonly protectedNames?: readonly string[];
+      readonly refreshCounts?: readonly RefreshCount[];
     }
   | { readonly kind: "pull"; readonly task: TaskItem }
   /** Target: turns the current generation into the service's volumes. Responds with an `InstallReport`. */

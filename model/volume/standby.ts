@@ -4,6 +4,7 @@ import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Service } from "../service/service.ts";
 import { getStandbyState } from "./copy-state.ts";
+import type { RefreshCount } from "./refresh-count.ts";
 
 /**
  * A copy of one replica's volumes on another node. `from`, `to` and `volumes` always refer to the same hosts and
@@ -28,8 +29,14 @@ export interface Standby {
   readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
-  /** For each volume, `lastCreatedAt` of the `StageReport` that belongs to the copy, or 0. */
+  /** For each volume, `getLatestCreation` of the `StageReport` that belongs to the copy. */
   readonly directoryTimes?: readonly number[];
+  /** For each volume, `nested` of the same report. */
+  readonly nestedTimes?: readonly (readonly DirectoryTimes[])[];
+  /** The source's counts at the time of the copy, for the volumes that have lasting files in it. */
+  readonly refreshCounts?: readonly RefreshCount[];
+  /** Set on a retired copy that is kept, because its source has gone back in time. */
+  readonly isNewerThanSource?: true;
   /** For each volume, `directoryId` of the same report, or an empty string. */
   readonly directoryIds?: readonly string[];
   /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
@@ -59,6 +66,13 @@ export interface Standby {
   readonly isInstalling?: true;
   /** Set with `isInstalling` if the copy replaces the replica's current volumes on the same node. */
   readonly isInPlace?: true;
+}
+
+/** The earliest and the latest creation time of the subdirectories at a path in a volume, on the node's clock. */
+export interface DirectoryTimes {
+  readonly path: string;
+  readonly firstCreatedAt: number;
+  readonly lastCreatedAt: number;
 }
 
 /**
@@ -114,6 +128,11 @@ export function listStandbyCopies(view: View): readonly CompleteStandby[] {
     .filter(isComplete)
     .filter((standby) => getStandbyState(standby) !== "missing" && view.node(standby.to) !== undefined)
     .sort((left, right) => right.capturedAt - left.capturedAt);
+}
+
+/** Whether the copy was retired because it has data that its source has lost. */
+export function isKeptForUser({ emptiedVolumes, isNewerThanSource }: Standby): boolean {
+  return emptiedVolumes !== undefined || isNewerThanSource === true;
 }
 
 export function findService(view: View, { serviceId }: Standby): Service | undefined {

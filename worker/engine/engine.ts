@@ -6,6 +6,7 @@ import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { VolumeMark } from "../../model/volume/mark.ts";
+import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 
@@ -281,7 +282,12 @@ export interface VolumeStore {
   /** Makes `watch` inspect the volume again, after a change for which the engine sends no event. */
   recheck?(name: string): void;
   /** Returns undefined if the volume does not exist. */
-  find(name: string): Promise<VolumeMetadata | undefined>;
+  find(name: string): Promise<StoredMetadata | undefined>;
   /** Stores the mark durably. The mark is deleted with the volume, and is not visible to containers. */
   writeMark(name: string, mark: VolumeMark): Promise<void>;
+  /** Stores the count in the same way as a mark. */
+  writeRefreshCount(count: RefreshCount): Promise<void>;
 }
+
+/** `lastRefresh` is not part of volume reports, because each refresh would then cause a report. */
+export type StoredMetadata = VolumeMetadata & { readonly lastRefresh?: RefreshCount };

@@ -1,6 +1,10 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
+import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
@@ -9,6 +13,7 @@ import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
+import { canFallBehind, markAsBehind } from "../../volume/restored-copies.ts";
 import { applyStandbyEvent, markEmpty, type StandbyResult } from "../../volume/standby-transitions.ts";
 import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {
@@ -24,7 +29,15 @@ import { listStandbyChanges } from "./placement.ts";
 import { getNodeName } from "./replica.ts";
 import { type CopyReport, classifyCopyReport } from "./reports.ts";
 
+/** Records that volumes are behind their standby copies. `decidedAt` is each copy's last decision before the check. */
+interface NoteOutdatedSource {
+  readonly kind: "noteOutdatedSource";
+  readonly nodeId: NodeId;
+  readonly volumes: readonly { readonly name: string; readonly dataAt: Instant; readonly decidedAt: Instant }[];
+}
+
 type StandbyCommand =
+  | NoteOutdatedSource
   | StartFailover
   | EndFailover
   | ({ readonly kind: "reportStandbyCopy" } & CopyReport)
@@ -81,7 +94,17 @@ export const commands: CommandTable<StandbyCommand> = {
   endFailover: { access: "admin", audit: "none", apply: endFailover },
   planStandbys: { access: "admin", audit: "none", apply: planStandbys },
   noteStandby: { access: "admin", audit: "none", apply: noteStandby },
+  noteOutdatedSource: { access: "admin", audit: "none", apply: noteOutdatedSource },
 };
+
+function noteOutdatedSource(draft: Draft, { nodeId, volumes }: NoteOutdatedSource, { now }: Context): CommandResult {
+  for (const { name, dataAt, decidedAt } of volumes) {
+    const copy = draft.volume(volumeId(nodeId, name));
+    if (copy !== undefined && getLastDecisionTime(copy) === decidedAt && canFallBehind(draft, copy))
+      markAsBehind(draft, copy, dataAt, now);
+  }
+  return done;
+}
 
 function planStandbys(draft: Draft, _: unknown, context: Context): CommandResult {
   const { now } = context;

@@ -4,7 +4,7 @@ import { describeStorageInUse } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
-import { type CompleteStandby, findService, listStandbyCopies } from "../../../model/volume/standby.ts";
+import { type CompleteStandby, findService, isKeptForUser, listStandbyCopies } from "../../../model/volume/standby.ts";
 import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -21,7 +21,7 @@ export function isKeptCopy(view: View, standby: CompleteStandby): boolean {
   const source = service && findSource(view, service, standby.slot);
   if (service === undefined || source === undefined) return true;
   const isReplaced =
-    (standby.from !== source.from || standby.emptiedVolumes !== undefined) &&
+    (standby.from !== source.from || isKeptForUser(standby)) &&
     mayBeLastCopy(view, standby) &&
     !isSourceLost(view, source);
   return isReplaced || findFailoverCopy(view, service, source)?.id !== standby.id;

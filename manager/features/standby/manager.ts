@@ -2,6 +2,7 @@ import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type StandbyDataRequest, standbyDataChannel } from "../../../model/volume/standby-protocol.ts";
 import type { ManagerFeature } from "../feature.ts";
+import { assignments } from "./assignments.ts";
 import { commands } from "./commands.ts";
 import { createStandbyController } from "./io/standby-controller.ts";
 import { rejectRemovalWithCopy } from "./kept-copies.ts";
@@ -19,6 +20,7 @@ const authorizeData: ChannelAuthorizer = (view, { from, to, body }) => {
 
 export const managerFeature: ManagerFeature = {
   commands,
+  assignments,
   createControllers: (port) => [createStandbyController(port)],
   channels: { [standbyDataChannel]: authorizeData },
   explainOutage,

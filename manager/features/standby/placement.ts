@@ -16,6 +16,7 @@ import { isMoveInProgress } from "../../../model/volume/move.ts";
 import {
   findService,
   isComplete,
+  isKeptForUser,
   lastCopyRetentionMs,
   type Standby,
   unknownOrigin,
@@ -196,5 +197,5 @@ export function mayBeLastCopy(view: View, standby: Standby): boolean {
       copy !== undefined && (getOldCopy(copy)?.expiry !== undefined || getAvailability(view, copy) === "available")
     );
   };
-  return standby.emptiedVolumes !== undefined || !standby.volumes.every(isAccountedFor);
+  return isKeptForUser(standby) || !standby.volumes.every(isAccountedFor);
 }

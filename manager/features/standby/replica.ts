@@ -7,7 +7,13 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getOldCopy, getStandbyState, mayBeMounted, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import {
+  getOldCopy,
+  getStandbyState,
+  isBehindCopy,
+  mayBeMounted,
+  mayHoldLocalData,
+} from "../../../model/volume/copy-state.ts";
 import {
   type CompleteStandby,
   isComplete,
@@ -37,17 +43,17 @@ export function findSource(view: View, service: Service, slot: number): Source |
   const [source, other] = [...new Set(nodeIds)].map(toSource).filter(({ from, volumes }) =>
     volumes.some((name) => {
       const copy = view.volume(volumeId(from, name));
-      return copy !== undefined && mayHoldLocalData(copy) && mayBeMounted(copy);
+      return copy !== undefined && mayHoldLocalData(copy) && (mayBeMounted(copy) || isBehindCopy(copy));
     }),
   );
   return other === undefined ? source : undefined;
 }
 
-/** Whether the node is down or removed, or no longer has the volumes. */
+/** Whether the node is down or removed, or no longer has the volumes with their latest writes. */
 export function isSourceLost(view: View, { from, volumes }: Source): boolean {
   const isMissing = (name: string): boolean => {
     const copy = view.volume(volumeId(from, name));
-    return copy !== undefined && getAvailability(view, copy) === "missing";
+    return copy !== undefined && (getAvailability(view, copy) === "missing" || isBehindCopy(copy));
   };
   return isNodeLost(view, from) || volumes.some(isMissing);
 }

@@ -2,7 +2,9 @@ import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
+import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { type Standby, unknownOrigin } from "../../../model/volume/standby.ts";
 import type { StoredCopy } from "../../../model/volume/standby-protocol.ts";
 import { isNodeLost } from "../../operations/replica.ts";
@@ -36,12 +38,19 @@ export function classifyCopyReport(
   }
   if (!hasSameVolumes(standby, { volumes }) || findRunningFailover(view, standby) !== undefined) return undefined;
   // A restored state has an older time than the node. A time in the future means that the clock was set back.
-  const capturedAt = Math.max(standby.capturedAt ?? 0, copy.capturedAt > now ? 0 : copy.capturedAt) || now;
-  const change = { standby, event: { kind: "report", to, capturedAt } } as const;
+  const [reportedAt, { refreshCounts }] = [copy.capturedAt > now ? 0 : copy.capturedAt, copy];
+  // The standby's own node may have been restored from a snapshot.
+  const isRestored = listCountsBehind(refreshCounts ?? [], standby.refreshCounts ?? []).length > 0;
+  const capturedAt = Math.max(isRestored ? 0 : (standby.capturedAt ?? 0), reportedAt) || now;
+  const change = {
+    standby,
+    event: { kind: "report", to, capturedAt, ...(refreshCounts && { refreshCounts }) },
+  } as const;
   if (standby.to !== to) return hasTargetRejoinedAs(view, standby, to) ? change : undefined;
   const state = getStandbyState(standby);
   if (state === "discarded" || state === "installing") return undefined;
-  return capturedAt === standby.capturedAt && state !== "missing" ? undefined : change;
+  const hasSameCounts = refreshCounts === undefined || isSame(refreshCounts, standby.refreshCounts);
+  return capturedAt === standby.capturedAt && hasSameCounts && state !== "missing" ? undefined : change;
 }
 
 /**

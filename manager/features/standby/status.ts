@@ -1,12 +1,15 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getStandbyState } from "../../../model/volume/copy-state.ts";
+import { getStandbyState, isBehindCopy } from "../../../model/volume/copy-state.ts";
+import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { type CompleteStandby, findService, type Standby } from "../../../model/volume/standby.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
+import { explainRestoredReplica } from "../../volume/recovery.ts";
 import { listSlots } from "../../volume/slot-data.ts";
 import type { RefreshResult } from "../../volume/standby-transitions.ts";
 import {
@@ -120,6 +123,24 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const about = { kind: "service", id, name: spec.Name } as const;
     const slotFlag = formatSlotFlag(service, source.slot);
     const replica = slotFlag === "" ? spec.Name : `${spec.Name}.${source.slot}`;
+    const command = isBlocked ? `skein service explain ${spec.Name}` : `skein service failover ${spec.Name}${slotFlag}`;
+    const [behind, ...more] = source.volumes
+      .flatMap((name) => view.volume(volumeId(source.from, name)) ?? [])
+      .filter(isBehindCopy);
+    if (copy !== undefined && behind !== undefined) {
+      const choices = explainRestoredReplica(view, [behind, ...more], { service, slot: source.slot });
+      return [
+        {
+          id: `outdated/${id}/${source.slot}`,
+          level: "error",
+          about,
+          title: `The data of ${replica} on ${getNodeName(view, source.from)} is outdated`,
+          cause: `${choices}${isBlocked ? `; ${error}` : ""}`,
+          since: getLastDecisionTime(behind),
+          command,
+        },
+      ];
+    }
     if (copy !== undefined && isSourceLost(view, source)) {
       // This is when a leader marked the node as down. After a blackout, that is long after the last write.
       const lostAt = view.node(source.from)?.status.downSince;
@@ -137,7 +158,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
           title: `The data of ${replica} on ${getNodeName(view, source.from)} is unavailable`,
           cause: `${getNodeName(view, copy.to)} has a standby copy from ${new Date(copy.capturedAt).toISOString()}, so a failover loses all later writes${caution}${formatRestoreNote(copy)}${omitted ? `; ${omitted}` : ""}${isBlocked ? `; ${error}` : ""}`,
           since: lostAt ?? copy.capturedAt,
-          command: isBlocked ? `skein service explain ${spec.Name}` : `skein service failover ${spec.Name}${slotFlag}`,
+          command,
         },
       ];
     }

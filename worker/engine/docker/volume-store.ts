@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { lstat, opendir, readFile, stat } from "node:fs/promises";
+import { lstat, opendir, readFile, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { omit } from "../../../base/collections.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
@@ -14,8 +15,10 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/service/mount-kind.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
-import type { VolumeStore } from "../engine.ts";
+import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
+import type { StoredMetadata, VolumeStore } from "../engine.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
+import { readIdentity, saveIdentity, saveRefreshCount } from "../volumes/identity.ts";
 import { listMountPoints } from "../volumes/mount-point.ts";
 import { inspectDisk, recordDisk } from "../volumes/own-disk.ts";
 import { parseJsonLines } from "./json-lines.ts";
@@ -45,7 +48,7 @@ export class DockerVolumeStore implements VolumeStore {
   /** The directory of each local volume, from the most recent volume listing. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
   readonly #watchers = new Set<VolumeEvents>();
-  /** Serializes the writes of marks. */
+  /** Serializes the writes of marks and identities. */
   #lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
@@ -68,6 +71,7 @@ export class DockerVolumeStore implements VolumeStore {
     let polledVolumes = new Set<ListedVolume>();
     let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
     const metadata = new Map<string, VolumeMetadata>();
+    const identified = new WeakSet<ListedVolume>();
     this.#watchers.add(changes);
     try {
       while (!signal.aborted) {
@@ -85,9 +89,15 @@ export class DockerVolumeStore implements VolumeStore {
           if (isDue) listedAt = performance.now();
           for (const name of isDue ? [...metadata.keys()] : changed.volumes) metadata.delete(name);
           for (const volume of listedVolumes)
-            if (!metadata.has(volume.Name)) metadata.set(volume.Name, await readMetadata(volume));
+            if (!metadata.has(volume.Name)) metadata.set(volume.Name, await readReportedMetadata(volume));
         }
+        const inspected = [...polledVolumes];
         const states = await inspectVolumes(polledVolumes);
+        for (const volume of inspected)
+          if (!states.has(volume) && !identified.has(volume)) {
+            identified.add(volume);
+            await this.#saveIdentity(volume);
+          }
         if ([...states.values()].includes("empty")) mountedVolumeNames ??= await this.#listMountedVolumes();
         yield listedVolumes.flatMap((volume) => {
           const state = states.get(volume) ?? "data";
@@ -110,7 +120,7 @@ export class DockerVolumeStore implements VolumeStore {
     }
   }
 
-  async find(name: string): Promise<VolumeMetadata | undefined> {
+  async find(name: string): Promise<StoredMetadata | undefined> {
     try {
       return await readMetadata(await this.#inspect(name));
     } catch (error) {
@@ -120,12 +130,30 @@ export class DockerVolumeStore implements VolumeStore {
   }
 
   async writeMark(name: string, mark: VolumeMark): Promise<void> {
-    const path = getMarkPath(await this.#inspect(name));
-    if (path === undefined) throw new EngineError("refused", `volume ${name} is not a volume of the local driver`);
-    const write = this.#lastWrite.then(() => replaceFile(path, JSON.stringify(mark)));
-    this.#lastWrite = write.catch(() => undefined); // The caller receives the error.
-    await write;
+    await this.#write(await this.#inspect(name), (directory) =>
+      replaceFile(join(directory, markFile), JSON.stringify(mark)),
+    );
     this.recheck(name);
+  }
+
+  async writeRefreshCount(count: RefreshCount): Promise<void> {
+    await this.#write(await this.#inspect(count.name), (directory) => saveRefreshCount(directory, count));
+  }
+
+  /** Volumes that are empty or temporary are left alone, because the engine may be about to delete their directory. */
+  async #saveIdentity(volume: ListedVolume): Promise<void> {
+    if (volume.Labels?.[stagingLabel] !== undefined) return;
+    // The volume has the same ID without the file, so a full disk does no harm. The next listing tries again.
+    await this.#write(volume, saveIdentity).catch(() => undefined);
+  }
+
+  async #write(volume: ListedVolume, write: (directory: string) => Promise<void>): Promise<void> {
+    const directory = getMetadataDirectory(volume);
+    if (directory === undefined)
+      throw new EngineError("refused", `volume ${volume.Name} is not a volume of the local driver`);
+    const result = this.#lastWrite.then(() => write(directory));
+    this.#lastWrite = result.catch(() => undefined); // The caller receives the error.
+    await result;
   }
 
   recheck(name: string): void {
@@ -266,9 +294,22 @@ export async function computeStoreId({
   readonly ID?: string;
   readonly DockerRootDir: string;
 }): Promise<string> {
-  const directory = await stat(`${DockerRootDir}/volumes`).catch(() => undefined);
-  const parts = [ID, directory?.ino, directory?.birthtimeMs];
+  const parts = [ID, ...(await identifyStore(`${DockerRootDir}/volumes`))];
   return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 24);
+}
+
+/**
+ * Returns the inode and creation time that the directory had at first. They are stored in it, so that a copy on another
+ * disk is the same store. The engine ignores files there, and no volume's name starts with a dot.
+ */
+async function identifyStore(directory: string): Promise<readonly (number | undefined)[]> {
+  const path = join(directory, ".skein-store");
+  const stored = /^(\d+) ([\d.]+)\n$/.exec(await readFile(path, "utf8").catch(() => ""));
+  if (stored !== null) return stored.slice(1).map(Number);
+  const stats = await stat(directory).catch(() => undefined);
+  // The result is the same without the file, so a full disk does no harm.
+  if (stats !== undefined) await writeFile(path, `${stats.ino} ${stats.birthtimeMs}\n`).catch(() => undefined);
+  return [stats?.ino, stats?.birthtimeMs];
 }
 
 function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content: VolumeContent): ReportedVolume {
@@ -286,25 +327,30 @@ function toLocation({ Driver, Options, Mountpoint }: ListedVolume): VolumeLocati
   return { driver: Driver, options: Options ?? {}, directory: Mountpoint };
 }
 
-/** The mark is stored next to `_data`, in the directory that the engine deletes when the volume is removed. */
-function getMarkPath({ Driver, Mountpoint }: ListedVolume): string | undefined {
-  return Driver === "local" && basename(Mountpoint) === "_data"
-    ? join(dirname(Mountpoint), "skein-mark.json")
-    : undefined;
+const markFile = "skein-mark.json";
+
+/** Metadata is stored next to `_data`, in the directory that the engine deletes when the volume is removed. */
+function getMetadataDirectory({ Driver, Mountpoint }: ListedVolume): string | undefined {
+  return Driver === "local" && basename(Mountpoint) === "_data" ? dirname(Mountpoint) : undefined;
 }
 
-async function readMetadata(volume: ListedVolume): Promise<VolumeMetadata> {
-  const [mark, path] = [await readMark(volume), getMarkPath(volume)];
-  const directory = path === undefined ? undefined : await stat(dirname(path)).catch(() => undefined);
-  return { ...(mark && { mark }), ...(directory && { directoryId: `${directory.ino}-${directory.birthtimeMs}` }) };
+async function readMetadata(volume: ListedVolume): Promise<StoredMetadata> {
+  const directory = getMetadataDirectory(volume);
+  if (directory === undefined) return {};
+  const mark = await readMark(directory);
+  const { id, lastRefresh } = (await readIdentity(directory)) ?? {};
+  return { ...(mark && { mark }), ...(id !== undefined && { directoryId: id }), ...(lastRefresh && { lastRefresh }) };
+}
+
+/** One unreadable volume must not prevent the report of the other volumes. */
+async function readReportedMetadata(volume: ListedVolume): Promise<VolumeMetadata> {
+  return omit(await readMetadata(volume).catch((): StoredMetadata => ({})), ["lastRefresh"]);
 }
 
 /** A damaged mark is treated as missing, so that the leader writes the mark again. */
-async function readMark(volume: ListedVolume): Promise<VolumeMark | undefined> {
-  const path = getMarkPath(volume);
+async function readMark(directory: string): Promise<VolumeMark | undefined> {
   try {
-    if (path === undefined) return undefined;
-    const mark: unknown = JSON.parse(await readFile(path, "utf8"));
+    const mark: unknown = JSON.parse(await readFile(join(directory, markFile), "utf8"));
     return isVolumeMark(mark) ? mark : undefined;
   } catch {
     return undefined;

@@ -1,21 +1,27 @@
 import { randomUUID } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { omit } from "../../../base/collections.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import type { ReportedVolume, VolumeContent, VolumeMetadata } from "../../../model/cluster/volume.ts";
+import type { ReportedVolume, VolumeContent } from "../../../model/cluster/volume.ts";
 import type { VolumeMark } from "../../../model/volume/mark.ts";
-import type { VolumeStore } from "../engine.ts";
+import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
+import type { StoredMetadata, VolumeStore } from "../engine.ts";
+import { readIdentity, saveRefreshCount } from "../volumes/identity.ts";
 
-/** An in-memory volume store for tests. */
+/** An in-memory volume store for tests. A volume that is a real directory has its identity there, as in a real store. */
 export class MemoryVolumeStore implements VolumeStore {
   readonly stagingNames = new Set<string>();
   readonly #id = randomUUID();
   readonly #contents = new Map<string, VolumeContent>();
   readonly #marks = new Map<string, VolumeMark>();
   readonly #directoryIds = new Map<string, string>();
-  readonly #hasFiles: (name: string) => boolean;
+  readonly #counts = new Map<string, RefreshCount>();
+  readonly #getRoot: () => string | undefined;
   #changed = Promise.withResolvers<void>();
 
-  constructor(hasFiles: (name: string) => boolean) {
-    this.#hasFiles = hasFiles;
+  constructor(getRoot: () => string | undefined) {
+    this.#getRoot = getRoot;
   }
 
   /** Creates or updates a volume, or removes it if `content` is undefined. */
@@ -23,7 +29,7 @@ export class MemoryVolumeStore implements VolumeStore {
     if (!this.has(name)) this.#directoryIds.set(name, randomUUID());
     if (content === undefined) this.#contents.delete(name);
     else this.#contents.set(name, content);
-    if (content === undefined) this.#marks.delete(name);
+    if (content === undefined) for (const stored of [this.#marks, this.#counts]) stored.delete(name);
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }
@@ -39,23 +45,33 @@ export class MemoryVolumeStore implements VolumeStore {
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
     for (;;) {
       const { promise } = this.#changed;
-      yield [...this.#contents].map(([name, content]) => ({
-        name,
-        content,
-        ...this.#getMetadata(name),
-        ...(this.stagingNames.has(name) && { isStaging: true }),
-      }));
+      yield await Promise.all(
+        [...this.#contents].map(async ([name, content]) => ({
+          name,
+          content,
+          ...(this.stagingNames.has(name) && { isStaging: true }),
+          ...omit(await this.#getMetadata(name), ["lastRefresh"]),
+        })),
+      );
       await abortable(promise, signal);
     }
   }
 
-  async find(name: string): Promise<VolumeMetadata | undefined> {
-    return this.has(name) ? this.#getMetadata(name) : undefined;
+  async find(name: string): Promise<StoredMetadata | undefined> {
+    return this.has(name) ? await this.#getMetadata(name) : undefined;
   }
 
-  #getMetadata(name: string): VolumeMetadata {
-    const [mark, directoryId] = [this.#marks.get(name), this.#directoryIds.get(name)];
-    return { ...(mark && { mark }), ...(directoryId && { directoryId }) };
+  async #getMetadata(name: string): Promise<StoredMetadata> {
+    const [mark, root] = [this.#marks.get(name), this.#getRoot()];
+    const inMemory = { id: this.#directoryIds.get(name), lastRefresh: this.#counts.get(name) };
+    const { id, lastRefresh } = (root === undefined ? undefined : await readIdentity(join(root, name))) ?? inMemory;
+    return { ...(mark && { mark }), ...(id && { directoryId: id }), ...(lastRefresh && { lastRefresh }) };
+  }
+
+  async writeRefreshCount(count: RefreshCount): Promise<void> {
+    const root = this.#getRoot();
+    if (root === undefined) this.#counts.set(count.name, count);
+    else await saveRefreshCount(join(root, count.name), count);
   }
 
   async writeMark(name: string, mark: VolumeMark): Promise<void> {
@@ -64,7 +80,9 @@ export class MemoryVolumeStore implements VolumeStore {
   }
 
   recheck(name: string): void {
-    if (this.has(name) && this.#hasFiles(name)) this.set(name, "data");
+    const root = this.#getRoot();
+    if (this.has(name) && root !== undefined && readdirSync(join(root, name, "_data")).length > 0)
+      this.set(name, "data");
   }
 
   /** Reports a fixed size of 1,024 bytes for any volume that contains data. */

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
@@ -82,9 +82,7 @@ export class MemoryEngine implements Engine {
   /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
   volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
-  readonly volumeStore = new MemoryVolumeStore(
-    (name) => this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, name, "_data")).length > 0,
-  );
+  readonly volumeStore = new MemoryVolumeStore(() => this.volumeRoot);
   /** Maps the ID of each paused container to an AbortController. Aborting the controller makes the pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
-import { standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
+import { refreshCountsQuery, standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
 import {
   type StandbyDataRequest,
   type StandbyOperation,
@@ -10,6 +10,7 @@ import {
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
+import { readRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { StandbyHandler } from "./handler.ts";
 import { LeaseFile } from "./lease-file.ts";
 import { describeStorage, hasCopy } from "./target.ts";
@@ -25,6 +26,7 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
   return {
     topics: {
       ...standbyCopyQuery.handle((id) => hasCopy(host.engine, id)),
+      ...refreshCountsQuery.handle((names) => readRefreshCounts(host.engine.volumeStore, names)),
       ...standbyStorageQuery.handle((id) => describeStorage(host.engine, id)),
     },
     channelHandlers: {

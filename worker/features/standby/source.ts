@@ -14,6 +14,7 @@ import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { readVolumeOrigin } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
+import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
 import { label } from "../../naming.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
@@ -140,9 +141,12 @@ export class StandbySource {
     }
   }
 
-  async send({ id, names, to, captureId, baseId }: Operation<"send">, signal: AbortSignal): Promise<null> {
+  async send(operation: Operation<"send">, signal: AbortSignal): Promise<null> {
+    const { id, names, to, captureId, baseId, refreshCounts = [] } = operation;
     const capture = this.#capture;
     if (capture?.id !== captureId) throw precondition("skeind restarted during the refresh");
+    // This follows the capture, so a snapshot of the node that has these counts also has the captured writes.
+    await advanceRefreshCounts(this.#host.engine.volumeStore, refreshCounts);
     const storage = await requireStorage(this.#host.engine, id);
     const versions: ReadonlySet<string>[] = [];
     for (const [index, name] of names.entries()) {

@@ -11,6 +11,7 @@ import { getStorageName } from "../../../base/standby-storage.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getKeptVolumeName, movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
+import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type {
   InstallReport,
   StandbyDataRequest,
@@ -49,6 +50,8 @@ interface StandbyRecord {
   readonly labels: Readonly<Record<string, Labels>>;
   /** The result of `measure` for each volume. Version 0.1 did not record it. */
   readonly sizes?: Readonly<Record<string, VolumeSize>>;
+  /** See `Standby`. */
+  readonly refreshCounts?: readonly RefreshCount[];
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
   readonly spareCaptureId?: string;
   /** Set while the current generation's directories may be in the service's volumes. */
@@ -121,7 +124,7 @@ export class StandbyTarget {
   }
 
   async publish(
-    { names, captureId, capturedAt, protectedNames = [] }: Operation<"publish">,
+    { names, captureId, capturedAt, protectedNames = [], refreshCounts = [] }: Operation<"publish">,
     signal: AbortSignal,
   ): Promise<null> {
     const { generation, labels, missingNames } = this.#requireRefresh(captureId);
@@ -138,7 +141,7 @@ export class StandbyTarget {
     for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
     await flushVolume(storage, signal);
     const spare = previous && { spareCaptureId: previous.captureId };
-    await writeRecord(storage, { current: generation, captureId, capturedAt, labels, sizes, ...spare });
+    await writeRecord(storage, { current: generation, captureId, capturedAt, labels, sizes, refreshCounts, ...spare });
     return null;
   }
 
@@ -287,7 +290,8 @@ export async function describeStorage(engine: Engine, id: string): Promise<Stora
     return { name, ...(size && { bytes: size.bytes }) };
   });
   const [stack] = Object.values(record.labels).flatMap((volumeLabels) => volumeLabels[stackLabel] ?? []);
-  return { copy: { capturedAt: record.capturedAt, volumes, ...(stack !== undefined && { stack }) } };
+  const { capturedAt, refreshCounts = [] } = record;
+  return { copy: { capturedAt, volumes, refreshCounts, ...(stack !== undefined && { stack }) } };
 }
 
 function getSpare(record: StandbyRecord | undefined): Generation {

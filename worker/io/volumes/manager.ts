@@ -6,6 +6,7 @@ import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
+import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { inspectContent } from "../../engine/volumes/directory.ts";
@@ -14,6 +15,7 @@ import { recordDisk, requireDisk } from "../../engine/volumes/own-disk.ts";
 import { label } from "../../naming.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
+import { readRefreshCounts } from "./refresh-counts.ts";
 
 /** The task whose volumes are checked, and the plan for its container. */
 interface VolumeCheckRequest {
@@ -82,7 +84,14 @@ export class VolumeManager {
   }
 
   /** Call this again before the container starts, because the host may have rebooted since the container was created. */
-  async requireDisks({ spec, expectedVolumes = [] }: TaskItem): Promise<void> {
+  async requireDisks({ spec, expectedVolumes = [], refreshCounts = [] }: TaskItem): Promise<void> {
+    const counts = await readRefreshCounts(
+      this.#engine.volumeStore,
+      refreshCounts.map(({ name }) => name),
+    );
+    const [behind] = listCountsBehind(counts, refreshCounts);
+    // The leader makes the same comparison, and then stops the task. A failure would use up a restart attempt.
+    if (behind !== undefined) throw new EngineError("away", `volume ${behind.name} is older than its standby copy`);
     const fixedNames = getNodeVolumeSources(spec).filter((source) => !source.includes("{{"));
     for (const name of new Set([...fixedNames, ...expectedVolumes.map((volume) => volume.name)])) {
       const volume = await this.#engine.volume(name);
@@ -147,7 +156,7 @@ export class VolumeManager {
       );
     }
     // The leader may have placed the task before it received this node's latest volume report.
-    for (const { name, decidedAt, directoryId } of task.expectedVolumes ?? []) {
+    for (const { name, decidedAt, directoryId, markedAt = 0 } of task.expectedVolumes ?? []) {
       const found = await this.#engine.volumeStore.find(name);
       const isRecreated = directoryId !== undefined && (found?.directoryId ?? directoryId) !== directoryId;
       const isDeleted = found === undefined || (isRecreated && (await this.#isEmpty(name)));
@@ -155,6 +164,8 @@ export class VolumeManager {
         throw precondition(`volume ${name} was deleted on node ${hostname}`);
       if (found?.mark?.isSuperseded === true && found.mark.at > decidedAt)
         throw precondition(`volume ${name} on node ${hostname} is an old copy`);
+      if ((found?.mark?.at ?? (isRecreated ? 0 : markedAt)) < markedAt)
+        throw precondition(`volume ${name} on node ${hostname} is older than the node has last reported`);
     }
     for (const name of getNodeVolumeSources(plan.spec)) {
       const orphans = ((await this.#engine.volume(name))?.users ?? []).filter(

@@ -6,13 +6,7 @@ import type { Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
 import { missingVolumesQuery, volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import {
-  getOldCopy,
-  getReservation,
-  getStandbyState,
-  mayBeMounted,
-  mayHoldLocalData,
-} from "../../../../model/volume/copy-state.ts";
+import { getOldCopy, getReservation, getStandbyState, mayBeMounted, mayHoldLocalData, isBehindCopy } from "../../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
@@ -152,10 +146,10 @@ class MovePlanner {
     // The service returns to the old copy if its task does not start on the target.
     if (movingServices.some(({ move }) => move?.from === nodeId && move.volumes.includes(name))) return never;
     // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
-    const hasAvailableCopy = [...view.volumesNamed(name)].some(
+    const availableCopies = [...view.volumesNamed(name)].filter(
       (other) => mayHoldLocalData(other) && getAvailability(view, other) === "available",
     );
-    if (moveId === undefined && !hasAvailableCopy) return never;
+    if (moveId === undefined && (availableCopies.length === 0 || availableCopies.some(isBehindCopy))) return never;
     // After a state restore, the reports may show that the move has succeeded, or that the other copy is gone.
     const isUncertain = [...view.volumesNamed(name)].some((other) => {
       const node = view.node(other.nodeId);
@@ -170,7 +164,9 @@ class MovePlanner {
       .filter((other) => other.content === "data" && mayHoldLocalData(other));
     return this.#addJob(`${id}/${moveId}`, async () => {
       // A move fails as soon as its source is gone, which is before the cluster state shows the loss.
-      if (moveId !== undefined && !isLastCopy && !(await this.#stillExist(currentCopies)))
+      // Likewise, a node that was restored from a snapshot connects before it has reported its older volume.
+      const needed = moveId === undefined ? availableCopies.filter(({ content }) => content === "data") : currentCopies;
+      if ((moveId === undefined || !isLastCopy) && !(await this.#stillExist(needed)))
         return await this.#port.clock.sleep(recheckMs, this.#port.signal);
       const deadline = { ms: longOperationMs, signal: this.#port.signal };
       const reply = await withDeadline(this.#port, nodeId, deadline, (signal) =>

@@ -25,6 +25,7 @@ import {
   withDeadline,
 } from "../../../io/controller/node-operations.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
+import { checkSource } from "../../../io/volumes/source-check.ts";
 import { listVolumes } from "../../../operations/replica.ts";
 import { formatSlotFlag } from "../../../volume/hints.ts";
 import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
@@ -166,6 +167,8 @@ export class MoveRunner {
     const { from, slot, volumes } = this.#move;
     const standby = listCompleteStandbys(this.#port.view(), this.#serviceId, slot).find((each) => each.from === from);
     if (standby === undefined) return;
+    const { problem } = await checkSource(this.#port, this.#move, this.#signal);
+    if (problem !== undefined) throw new Error(problem);
     const source = recent ?? parseSourceReport(await this.#run(from, { kind: "inspect" }));
     const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
     const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));

@@ -1,3 +1,4 @@
+import { isBehindCopy } from "../../../../model/volume/copy-state.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { getStorageName } from "../../../../base/standby-storage.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
@@ -5,7 +6,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import type { CompleteStandby } from "../../../../model/volume/standby.ts";
+import { type CompleteStandby, isKeptForUser } from "../../../../model/volume/standby.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
 import { findSharingProblem } from "../../../volume/sharing-services.ts";
@@ -49,6 +50,7 @@ function convertState(view: View, service: Service, state: DescribedState, now: 
     },
     IsSourceLost: isSourceLost(view, source),
     ...(isSourceLost(view, source) && view.node(source.from)?.status.state === "ready" && { IsVolumeMissing: true }),
+    ...(isOutdated(view, source) && { IsVolumeOutdated: true }),
     ...(to !== undefined && { Target: { NodeID: to, Hostname: getNodeName(view, to) } }),
     ...(copy && {
       Copy: {
@@ -80,13 +82,19 @@ function findFailoverObstacle(view: View, service: Service, source: Source, copy
         findSourceProblem(view, service, source));
 }
 
+function isOutdated(view: View, { from, volumes }: Source): boolean {
+  return volumes.some((name) => isBehindCopy(view.volume(volumeId(from, name))));
+}
+
 function listKeptCopies(view: View, service: Service, source: Source): NonNullable<StandbyStatus["KeptCopies"]> {
   // "skein volume forget" drops the record of a deleted volume, so a missing record also means lost data.
   const isLost = (standby: CompleteStandby): boolean =>
     isSourceLost(view, standby) ||
     standby.volumes.some((name) => view.volume(volumeId(standby.from, name)) === undefined);
+  // Until a user has chosen, such a copy is the default for a failover.
+  const isOffered = ({ isNewerThanSource }: CompleteStandby): boolean => isNewerThanSource === true && isOutdated(view, source);
   return listSelectableCopies(view, service, source)
-    .filter((standby) => standby.emptiedVolumes !== undefined || (standby.from !== source.from && isLost(standby)))
+    .filter((standby) => (isKeptForUser(standby) && !isOffered(standby)) || (standby.from !== source.from && isLost(standby)))
     .map(({ id, to, capturedAt, emptiedVolumes }) => ({
       Hostname: getNodeName(view, to),
       Volume: getStorageName(id),

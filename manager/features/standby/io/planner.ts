@@ -14,7 +14,7 @@ import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
 import { type EndFailover, findFailoverProblem, findRunningFailover, isStopping } from "../failover.ts";
 import { listStandbyChanges } from "../placement.ts";
 import { getQuietUntil, getRefreshDelayMs, hasFailedToCopy, maxRetryMs } from "../status.ts";
-import { listCopyChecks } from "./copy-checks.ts";
+import { listCopyChecks, listSourceChecks } from "./copy-checks.ts";
 import { isConnected, runStep, whileAllowed } from "./port.ts";
 import { findRefreshObstacle, type PlacedStandby, Refresh } from "./refresh.ts";
 
@@ -26,7 +26,7 @@ const stopPollMs = 250;
 /** Lists the jobs for all standbys. A standby has one job at a time, except that a failover does not wait for it. */
 export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
   const { view, now } = context;
-  const jobs = [...listCopyChecks(port, view)];
+  const jobs = [...listCopyChecks(port, view), ...listSourceChecks(port, view)];
   const wakeTimes: Instant[] = [];
   for (const row of view.standbys()) {
     if (row.to === undefined) continue;

@@ -12,13 +12,19 @@ import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../.
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { detectLostFiles, isRuntimeDirectory, listProtectedVolumes } from "../../../../model/volume/emptied-volumes.ts";
-import { findService, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
+import {
+  detectLostFiles,
+  getLatestCreation,
+  isRuntimeDirectory,
+  listProtectedVolumes,
+} from "../../../../model/volume/emptied-volumes.ts";
+import { findService, isKeptForUser, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
 import type { StageReport, StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
+import { checkSource } from "../../../io/volumes/source-check.ts";
 import { isNodeLost, listVolumes } from "../../../operations/replica.ts";
 import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
@@ -28,6 +34,7 @@ import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getNodeName } from "../replica.ts";
 import { getPauseDebtMs } from "../status.ts";
+import { updateFromTarget } from "./copy-checks.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
 export type PlacedStandby = Standby & { readonly to: NodeId };
@@ -100,6 +107,9 @@ export class Refresh {
     const { from, to, serviceId } = this.#standby;
     const run = (nodeId: NodeId, step: StandbyStep) => runStep(this.#port, this.#standby, { nodeId, step }, signal);
     this.#requireSource();
+    await updateFromTarget(this.#port, this.#standby.id, to, signal);
+    const { counts, problem } = await checkSource(this.#port, this.#standby, signal);
+    if (problem !== undefined) throw new Error(problem);
     // Each time is read before the node is asked, so the copy is never older than reported, whatever the node's clock.
     const stagedAt = clock.now();
     const source = parseStageReport(await run(from, { kind: "stage", serviceId }));
@@ -121,12 +131,31 @@ export class Refresh {
     );
     this.#result = { ...this.#result, pausedMs: Math.min(pausedMs, 2 * maxPauseMs) };
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
-    await run(from, { kind: "send", to, captureId, baseId });
+    const lastingNames = this.#listLastingVolumes().filter((name) => filledVolumes.includes(name));
+    const refreshCounts = counts
+      .filter(({ name }) => lastingNames.includes(name))
+      .map((count) => ({ ...count, number: count.number + 1, at: capturedAt }));
+    await run(from, { kind: "send", to, captureId, baseId, refreshCounts });
     this.#requireSource();
-    await run(to, { kind: "publish", captureId, capturedAt, protectedNames });
-    const directoryTimes = this.#standby.volumes.map((_, index) => source.volumes[index]?.lastCreatedAt ?? 0);
+    await run(to, { kind: "publish", captureId, capturedAt, protectedNames, refreshCounts });
+    const directoryTimes = this.#standby.volumes.map((_, index) => getLatestCreation(source.volumes[index]));
+    const nestedTimes = this.#standby.volumes.map((_, index) => source.volumes[index]?.nested ?? []);
     const directoryIds = this.#standby.volumes.map((_, index) => source.volumes[index]?.directoryId ?? "");
-    this.#result = { ...this.#result, capturedAt, filledVolumes, directoryTimes, directoryIds };
+    this.#result = {
+      ...this.#result,
+      capturedAt,
+      filledVolumes,
+      directoryTimes,
+      nestedTimes,
+      directoryIds,
+      refreshCounts,
+    };
+  }
+
+  #listLastingVolumes(): readonly string[] {
+    const { slot, from } = this.#standby;
+    const mounts = listVolumes(this.#port.view(), { service: getServingService(this.#service), slot }, from);
+    return mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
   }
 
   /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
@@ -139,7 +168,7 @@ export class Refresh {
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    const durable = mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
+    const durable = this.#listLastingVolumes();
     const wiped = durable.find((name) => Object.hasOwn(this.#standby.emptyAt ?? {}, name));
     // A copy with nothing but sockets must not become the default for a failover.
     if (wiped !== undefined && !durable.some((name) => filledVolumes.includes(name)))
@@ -161,7 +190,7 @@ export class Refresh {
   #findSeed(): { readonly seedId?: string } {
     const { serviceId, slot, to } = this.#standby;
     const newest = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.to === to);
-    return newest?.emptiedVolumes === undefined ? {} : { seedId: newest.id };
+    return newest === undefined || !isKeptForUser(newest) ? {} : { seedId: newest.id };
   }
 
   /** The copy stays recent after such a failure, so its age would never cause an alert. */
