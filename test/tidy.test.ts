@@ -104,7 +104,7 @@ const featureExceptions = [
   "manager/volume/slot-data.ts",
   "manager/volume/move-checks.ts",
   "manager/volume/standby-transitions.ts",
-  "manager/volume/restored-copies.ts",
+  "manager/operations/restored-copies.ts",
   // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
   "manager/volume/anonymous-volumes.ts",
 
@@ -134,7 +134,7 @@ describe("the state of a volume copy", () => {
   test("is read only through its derived state", () => {
     // The last names also belong to other types, so only their use on a copy counts.
     const fields =
-      /\b(isStale|isChosen|supersededAt|reservedBy|movedFrom|lostSource|copiedAt)\b|\.(isUnconfirmed|replacedBy)\b|(\bcopy|\bvolume|volumeId\([^()]*\)\))\??\.(behind|isDeleted|keptFor|expiresAt|fingerprint)\b/;
+      /\b(isStale|isChosen|supersededAt|reservedBy|movedFrom|lostSource|copiedAt)\b|\.isUnconfirmed\b|(\bcopy|\bvolume|volumeId\([^()]*\)\))\??\.(behind|replacedBy|isDeleted|keptFor|expiresAt|fingerprint)\b/;
     expect(listMatches(fields)).toEqual([
       "manager/volume/transitions.ts",
       "model/cluster/volume.ts",

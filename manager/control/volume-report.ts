@@ -33,7 +33,7 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import { isBeingReplaced } from "../volume/recovery.ts";
-import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../volume/restored-copies.ts";
+import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../operations/restored-copies.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**

@@ -1,8 +1,10 @@
+import { assert } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { getStandbyState, type StandbyState } from "../../model/volume/copy-state.ts";
 import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { Standby } from "../../model/volume/standby.ts";
@@ -56,8 +58,22 @@ export type StandbyEvent =
     }
   | { readonly kind: "install"; readonly isInPlace: boolean };
 
+/** The states in which the leader's decisions may occur. The result of a step on a node can arrive in any state. */
+const legalStates: Readonly<Partial<Record<StandbyEvent["kind"], readonly StandbyState[]>>> = {
+  install: ["standby", "retired"],
+  commit: ["installing"],
+  "keep-newer": ["standby", "retired"],
+  discard: ["retired", "missing"],
+  drop: ["retired", "missing", "discarded"],
+};
+
 /** Applies an event to a standby, which need not be stored yet. */
 export function applyStandbyEvent(draft: StandbyStore, standby: Standby, event: StandbyEvent, now: Instant): void {
+  const state = getStandbyState(standby);
+  assert(
+    legalStates[event.kind]?.includes(state) !== false,
+    `the event ${event.kind} does not occur in the state ${state} of standby ${standby.id}`,
+  );
   const next = getNextRow(standby, event, now);
   if (next === undefined) draft.drop("standby", standby.id);
   // A repeated check must not cause a Raft entry.

@@ -1,10 +1,18 @@
+import { assert } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ReportedVolume, Volume } from "../../model/cluster/volume.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { attractsTasks, isDeletedCopy, isPermanentOldCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import {
+  attractsTasks,
+  type CopyState,
+  getCopyState,
+  isDeletedCopy,
+  isPermanentOldCopy,
+  mayHoldLocalData,
+} from "../../model/volume/copy-state.ts";
 import { getDecisionTime, maxReplacedStores, type VolumeMark } from "../../model/volume/mark.ts";
 
 /* The only module that writes volume rows. See docs/internals/volumes.md for the transitions. */
@@ -64,8 +72,47 @@ type MoveEvent =
   /** A failed failover could not take its files back. */
   | { readonly kind: "keep-installed" };
 
+const followed = ["current", "chosen", "unconfirmed", "outdated"] as const;
+const excluded = ["outdated", "old", "reserved"] as const;
+
+/**
+ * The states in which each event may occur. A deleted copy counts as its previous state. Reports and the decisions of
+ * users can meet any state.
+ */
+const legalStates: Readonly<Record<CopyEvent["kind"], readonly CopyState["kind"][] | "any">> = {
+  record: "any",
+  drop: "any",
+  report: "any",
+  mark: "any",
+  rejoin: "any",
+  abandon: "any",
+  install: "any",
+  replace: "any",
+  delete: followed,
+  "blank-disk": followed,
+  "fall-behind": ["current", "chosen"],
+  mount: ["current", "chosen", "unconfirmed", "abandoned"],
+  run: ["current", "chosen", "unconfirmed", "abandoned"],
+  choose: [...followed, "abandoned", "old"],
+  reserve: [...followed, "abandoned", "old"],
+  "set-expiry": ["old", "reserved"],
+  "fail-start": excluded,
+  "lose-source": ["reserved"],
+  release: excluded,
+  keep: excluded,
+  revert: ["chosen"],
+  "fail-revert": ["chosen"],
+  "keep-installed": ["reserved"],
+};
+
 /** Applies an event to a copy, which need not be stored yet. */
 export function applyCopyEvent(store: CopyStore, copy: Volume, event: CopyEvent): void {
+  const [state, legal] = [getCopyState(copy), legalStates[event.kind]];
+  const { kind } = state.kind === "deleted" ? state.previous : state;
+  assert(
+    legal === "any" || legal.includes(kind),
+    `the event ${event.kind} does not occur in the state ${kind} of ${copy.id}`,
+  );
   const next = getNextRow(store, copy, event);
   if (next === undefined) store.drop("volume", copy.id);
   // A repeated report must not cause a Raft entry.

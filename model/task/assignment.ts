@@ -7,6 +7,7 @@ import type { Checks } from "../labels/checks.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { RefreshCount } from "../volume/refresh-count.ts";
 import type { CheckResults } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 import type { LocalRestart } from "./local-restart.ts";
@@ -109,7 +110,12 @@ export interface TaskItem {
     readonly hasData: boolean;
     readonly decidedAt: number;
     readonly directoryId?: string;
+    readonly markedAt?: number;
   }[];
+  /** The counts of the standby copies of the task's volumes. The task waits while a volume is behind its count. */
+  readonly refreshCounts?: readonly RefreshCount[];
+  /** Set while `refreshCounts` may be as old as the volumes, because only the standby's node could show that. */
+  readonly awaitsStandbyNode?: true;
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
   /**

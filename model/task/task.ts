@@ -63,6 +63,8 @@ export interface Task {
     readonly decidedAt: Instant;
     /** See `Volume.directoryId`. */
     readonly directoryId?: string;
+    /** The time of the mark that the node has reported for the last decision. */
+    readonly markedAt?: Instant;
   }[];
   /**
    * Set if the volume data of the task's slot was moved after this task had stopped. The value is the node that

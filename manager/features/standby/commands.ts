@@ -13,7 +13,7 @@ import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
-import { canFallBehind, markAsBehind } from "../../volume/restored-copies.ts";
+import { canFallBehind, markAsBehind } from "../../operations/restored-copies.ts";
 import { applyStandbyEvent, markEmpty, type StandbyResult } from "../../volume/standby-transitions.ts";
 import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {

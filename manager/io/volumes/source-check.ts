@@ -3,7 +3,7 @@ import { volumeId } from "../../../model/cluster/volume.ts";
 import { refreshCountsQuery } from "../../../model/parse/node-queries.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { applyDecision, listCountsBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
-import { listRequiredCounts } from "../../volume/restored-copies.ts";
+import { listRequiredCounts } from "../../operations/restored-copies.ts";
 import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 import { runQuery } from "../controller/node-operations.ts";
 

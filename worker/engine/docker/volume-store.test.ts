@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
-import { DockerVolumeStore } from "./volume-store.ts";
+import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 
 async function readReport(Volumes) {
   const http = {
@@ -58,6 +58,31 @@ test("reports a new directory ID when a volume is recreated, but not when it is 
   renameSync(`${root}/data`, `${root}/removed`);
   mkdirSync(Mountpoint, { recursive: true });
   expect(await readId()).not.toBe(original);
+});
+
+test("keeps the IDs of an earlier version, and the count, when the data directory is copied", async (context) => {
+  const root = mkdtempSync(`${tmpdir()}/skein-volumes-`);
+  context.onTestFinished(() => rmSync(root, { recursive: true }));
+  const locate = (disk: string, Name: string) => ({
+    Name,
+    Driver: "local",
+    Mountpoint: `${root}/${disk}/volumes/${Name}/_data`,
+  });
+  const read = async (disk: string) => [
+    await computeStoreId({ ID: "engine", DockerRootDir: `${root}/${disk}` }),
+    await readReport([locate(disk, "plain"), locate(disk, "copied")]),
+  ];
+  const openStore = (disk: string) =>
+    new DockerVolumeStore({ call: async () => locate(disk, "copied") }, async () => "store");
+  for (const name of ["plain", "copied"]) mkdirSync(`${locate("small", name).Mountpoint}/base`, { recursive: true });
+  const count = { name: "copied", decidedAt: 1, number: 2, at: 3 };
+  await openStore("small").writeRefreshCount(count);
+  const before = await read("small");
+  const { ino, birthtimeMs } = statSync(`${root}/small/volumes/plain`);
+  expect(before[1][0].directoryId).toBe(`${ino}-${birthtimeMs}`);
+  cpSync(`${root}/small`, `${root}/large`, { recursive: true });
+  expect(await read("large")).toEqual(before);
+  expect(await openStore("large").find("copied")).toMatchObject({ lastRefresh: count });
 });
 
 test("finds a volume with the directory ID that it reports", async () => {

@@ -84,7 +84,9 @@ export class VolumeManager {
   }
 
   /** Call this again before the container starts, because the host may have rebooted since the container was created. */
-  async requireDisks({ spec, expectedVolumes = [], refreshCounts = [] }: TaskItem): Promise<void> {
+  async requireDisks({ spec, expectedVolumes = [], refreshCounts = [], awaitsStandbyNode }: TaskItem): Promise<void> {
+    if (awaitsStandbyNode === true)
+      throw new EngineError("away", "the node with the standby copy has not connected yet");
     const counts = await readRefreshCounts(
       this.#engine.volumeStore,
       refreshCounts.map(({ name }) => name),

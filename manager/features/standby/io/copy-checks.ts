@@ -8,7 +8,7 @@ import { isComplete } from "../../../../model/volume/standby.ts";
 import { type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { runQuery } from "../../../io/controller/node-operations.ts";
 import { checkSource } from "../../../io/volumes/source-check.ts";
-import { listRequiredCounts } from "../../../volume/restored-copies.ts";
+import { listRequiredCounts } from "../../../operations/restored-copies.ts";
 import { type CopyReport, classifyCopyReport } from "../reports.ts";
 import { isConnected, runStep } from "./port.ts";
 

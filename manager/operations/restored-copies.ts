@@ -8,11 +8,11 @@ import { getDecisionTime, getLastDecisionTime } from "../../model/volume/mark.ts
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import { findService, isKeptForUser, listStandbyCopies, type Standby } from "../../model/volume/standby.ts";
 import type { Draft } from "../store/draft.ts";
-import { findMountingTasks, isUsedByService } from "./copies.ts";
-import { isBeingReplaced } from "./recovery.ts";
-import { listPredecessors } from "./replica-copies.ts";
-import { applyStandbyEvent } from "./standby-transitions.ts";
-import { applyCopyEvent } from "./transitions.ts";
+import { findMountingTasks, isUsedByService } from "../volume/copies.ts";
+import { isBeingReplaced } from "../volume/recovery.ts";
+import { listPredecessors } from "../volume/replica-copies.ts";
+import { applyStandbyEvent } from "../volume/standby-transitions.ts";
+import { applyCopyEvent } from "../volume/transitions.ts";
 
 /*
  * Recognizes a current copy that has gone back in time, for example with a snapshot of its node. Such a copy becomes

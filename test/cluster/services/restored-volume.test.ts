@@ -1,0 +1,165 @@
+import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { skein } from "../../../cli/test/session.ts";
+import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { StandbyTarget } from "../../../worker/features/standby/target.ts";
+import { hasMountNamespaces } from "../../runner/host.ts";
+import { until } from "../harness/cluster.ts";
+import { VolumeCluster } from "../harness/volume-cluster.ts";
+
+describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
+  const world = new VolumeCluster();
+  const getLeader = () => assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
+  const listRows = (name: string) =>
+    [...getLeader().view().standbys()].filter(({ volumes }) => volumes.includes(`${name}_data`));
+  const untilAttempted = (name: string) =>
+    until("a refresh", async () => listRows(name).find(({ attemptedAt, retiredAt }) => attemptedAt && !retiredAt));
+  const note = (standbyId: string, more: object = {}) => {
+    const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0, ...more } as const;
+    return getLeader().submit({ kind: "noteStandby", standbyId, event }, AbortSignal.timeout(10_000));
+  };
+  const refresh = async (name: string) => {
+    await note((await untilAttempted(name)).id);
+    return await untilAttempted(name);
+  };
+  const run = async (line: string): Promise<string> => {
+    const { exitCode, stdout, stderr } = await skein(line.split(" "), { host: `unix://${world.node("m1").socket}` });
+    expect(exitCode, stderr).toBe(0);
+    return stdout + stderr;
+  };
+  const file = (name: string, node = "w1"): string => world.path(node, `${name}_data`, "base", `${name}.rows`);
+  const write = async (name: string, rows: string): Promise<void> => {
+    writeFileSync(file(name), rows);
+    await until("a copy", async () => (await refresh(name)).error === undefined);
+  };
+  const readCopies = (name: string): readonly string[] =>
+    globSync(join(world.cluster.directory, `w2-volumes/*/*/*/*/*/${name}.rows`)).map((path) =>
+      readFileSync(path, "utf8"),
+    );
+  const listAlerts = (name: string) =>
+    findProblems(getLeader().view(), Date.now()).filter(({ about }) => about.name === name);
+  const untilOutdated = (name: string) =>
+    until("the alert", async () => listAlerts(name).find(({ id }) => id.startsWith("outdated/")));
+
+  /** Copies a directory, and returns a function that puts the copy in its place. */
+  const takeSnapshot = (directory: string): (() => void) => {
+    const saved = join(world.cluster.directory, "snapshot");
+    rmSync(saved, { recursive: true, force: true });
+    cpSync(directory, saved, { recursive: true, preserveTimestamps: true });
+    return () => {
+      rmSync(directory, { recursive: true });
+      cpSync(saved, directory, { recursive: true, preserveTimestamps: true });
+    };
+  };
+  const create = async (name: string): Promise<() => void> => {
+    await world.createService(name, { "skein.standby": "1h" }, { container: { Env: ["PGDATA=/data"] } });
+    await write(name, "monday");
+    return takeSnapshot(world.path("w1", `${name}_data`, ".."));
+  };
+
+  beforeAll(async () => {
+    await world.setUp();
+    for (const name of ["w1", "w2"]) world.node(name).engine.images.add("busybox:latest");
+  });
+  afterAll(() => world.cluster.close());
+
+  test("starts no task after a restore, and switches to the newer copy with the alert's command", async () => {
+    const restore = await create("db");
+    const { capturedAt: snapshotAt = 0 } = await untilAttempted("db");
+    await write("db", "monday, tuesday");
+    const { capturedAt = 0 } = await untilAttempted("db");
+    await run("service stop db");
+    restore();
+    const start = vi.spyOn(world.node("w1").engine, "start");
+    await run("service start -d db");
+    const { cause, command = "" } = await untilOutdated("db");
+    for (const time of [snapshotAt, capturedAt]) expect(cause).toContain(new Date(time).toISOString());
+    await until("the task's error", async () => (await run("service ps --no-trunc db")).includes(cause));
+    expect(start).not.toHaveBeenCalled();
+    expect(await run(`${command.replace("skein ", "")} --yes`)).toContain("is outdated");
+    await world.untilRunningOn("db", "w2");
+    expect([file("db", "w2"), file("db")].map((path) => readFileSync(path, "utf8"))).toEqual([
+      "monday, tuesday",
+      "monday",
+    ]);
+    expect(listAlerts("db").filter(({ id }) => /^(outdated|lost-writes)/.test(id))).toEqual([]);
+  });
+
+  test("continues with the restored data on request, and keeps the newer copy", async () => {
+    const restore = await create("wiki");
+    await write("wiki", "monday, tuesday");
+    restore();
+    await note((await untilAttempted("wiki")).id);
+    const [, command = ""] = /run "skein (volume use .*?)"/.exec((await untilOutdated("wiki")).cause) ?? [];
+    await until("the task to stop", async () => (await world.runningOn("wiki")).length === 0);
+    await run(`${command} --yes`);
+    await world.untilRunningOn("wiki", "w1");
+    await write("wiki", "monday, wednesday");
+    await write("wiki", "monday, wednesday, thursday");
+    expect(readCopies("wiki")).toEqual(expect.arrayContaining(["monday, tuesday", "monday, wednesday, thursday"]));
+    expect(await run("service explain wiki")).toContain("w2 keeps a copy from");
+    expect(listAlerts("wiki")).toEqual([]);
+  });
+
+  test("keeps the newer copy if the cluster's record was restored together with the source", async () => {
+    const restore = await create("blog");
+    const { id, capturedAt, refreshCounts } = await untilAttempted("blog");
+    await write("blog", "monday, tuesday");
+    restore();
+    await note(id, { capturedAt, refreshCounts });
+    await untilOutdated("blog");
+    expect(readCopies("blog")).toContain("monday, tuesday");
+  });
+
+  test("is not outdated if a refresh fails after the source has stored its count", async () => {
+    await create("shop");
+    vi.spyOn(StandbyTarget.prototype, "publish").mockRejectedValueOnce(new Error("power cut"));
+    writeFileSync(file("shop"), "monday, tuesday");
+    expect((await refresh("shop")).error).toContain("power cut");
+    await write("shop", "monday, tuesday, wednesday");
+    expect(readCopies("shop")).toContain("monday, tuesday, wednesday");
+  });
+
+  test("reports the real age of the copy after a restore of the standby's node", async () => {
+    await create("crm");
+    const { id, capturedAt } = await untilAttempted("crm");
+    const restore = takeSnapshot(world.path("w2", `skein-standby-${id}`));
+    await write("crm", "monday, tuesday");
+    restore();
+    await until("the earlier time", async () => listRows("crm")[0]?.capturedAt === capturedAt);
+    await write("crm", "monday, tuesday");
+    expect(readCopies("crm")).toContain("monday, tuesday");
+  });
+
+  test("is neither outdated nor wiped after a copy to another disk", async () => {
+    await create("mail");
+    takeSnapshot(world.path("w1", "mail_data", ".."))();
+    await write("mail", "monday, tuesday");
+    expect(listRows("mail")).toHaveLength(1);
+    expect(listAlerts("mail")).toEqual([]);
+  });
+
+  test.each([
+    { name: "pg18", path: "18/docker", others: [] },
+    { name: "upgraded", path: "18/docker", others: ["17/docker/base", "dumps"] },
+  ])("keeps the copy of a database in $path that is reinitialized next to $others", async ({ name, path, others }) => {
+    await create(name);
+    const at = (...parts: readonly string[]): string => world.path("w1", `${name}_data`, ...parts);
+    const initialize = (): void => {
+      mkdirSync(at(path), { recursive: true });
+      for (const entry of readdirSync(at(path))) rmSync(at(path, entry), { recursive: true });
+      for (const entry of ["base", "global"]) mkdirSync(at(path, entry));
+    };
+    for (const other of others) mkdirSync(at(other), { recursive: true });
+    initialize();
+    await write(name, "initialized");
+    mkdirSync(at(path, "log"));
+    await write(name, "in normal use");
+    expect(listRows(name)).toHaveLength(1);
+    initialize();
+    await write(name, "reinitialized");
+    expect(listRows(name)).toContainEqual(expect.objectContaining({ wipedVolumes: [`${name}_data`] }));
+  });
+});
