@@ -15,7 +15,11 @@ export function describeStandby(status: StandbyStatus): string {
   const parts = [
     Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
     ...(Copy?.MissedRestoreAt === undefined ? [] : [`it is from before the restore at ${Copy.MissedRestoreAt}`]),
-    ...(IsSourceLost ? [`it cannot be refreshed, because the data on ${Source.Hostname} is ${status.IsVolumeOutdated ? "outdated" : "unavailable"}`] : []),
+    ...(IsSourceLost
+      ? [
+          `it cannot be refreshed, because the data on ${Source.Hostname} is ${status.IsVolumeOutdated ? "outdated" : "unavailable"}`,
+        ]
+      : []),
     ...(Copy && !IsSourceLost && IntervalSeconds !== undefined
       ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}`]
       : []),

@@ -24,6 +24,7 @@ import {
   servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
+import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../operations/restored-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import {
   createUserLookup,
@@ -33,7 +34,6 @@ import {
   isUsedByService,
 } from "../volume/copies.ts";
 import { isBeingReplaced } from "../volume/recovery.ts";
-import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../operations/restored-copies.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
 
 /**

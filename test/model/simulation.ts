@@ -156,6 +156,8 @@ export class ClusterSimulation {
       this.#backup = { rows: getRows(this.#world), onRestore: this.#storage?.saveState() };
     },
     "restore-state": () => this.#restoreState(),
+    snapshot: (name) => this.#storage?.snapshots.take(asId(name)),
+    "restore-disk": (name) => this.#restoreDisk(asId(name)),
     heal: () => this.#heal(),
     leader: () => this.#changeLeader(0),
     away: (ms) => this.#changeLeader(Number(ms)),
@@ -222,6 +224,15 @@ export class ClusterSimulation {
     await this.#reboot(name, downMs);
     await this.#work();
     this.#rebootInvariants.checkReboot(this.#world.state, before, downMs > 0 && this.#workers.size > 1);
+  }
+
+  /** The node stays down until it is revived. The cluster state survives on the other managers. */
+  #restoreDisk(id: NodeId): void {
+    if (this.#storage?.snapshots.has(id) !== true) return;
+    this.#kill(id);
+    this.#workers.get(id)?.restoreDisk();
+    this.#storage.restartNode(id);
+    this.#storage.snapshots.restore(id);
   }
 
   #join(name: string): void {

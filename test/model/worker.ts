@@ -21,6 +21,8 @@ export class Worker {
   onContainerChange: (item: TaskItem, state: TaskState) => void = () => undefined;
   /** Decides whether a task passes the node's checks before its container is created. */
   accepts: (item: TaskItem) => boolean = () => true;
+  /** Decides whether a container may start now. Otherwise its task waits. */
+  mayStart: (item: TaskItem) => boolean = () => true;
   /** Whether the node is a member of the swarm, but cannot reach the leader. */
   isCutOff: () => boolean = () => false;
   /** Called before the container of an interrupted task starts again. */
@@ -132,6 +134,12 @@ export class Worker {
     this.restartEngine();
   }
 
+  /** Simulates a boot from an older disk, which lacks the containers that have been created but not started. */
+  restoreDisk(): void {
+    this.crash();
+    for (const [id, state] of this.#containers) if (state === "ready") this.#report(id, "rejected");
+  }
+
   /** Stops all containers. */
   restartEngine(): void {
     const active = this.activeTasks();
@@ -182,7 +190,7 @@ export class Worker {
     const decision = decideResume(item, leader).do;
     const isAccepted = this.accepts(item);
     if (decision === "fail" || (leader === "present" && !isAccepted)) this.#report(id, "failed");
-    if (decision !== "resume" || !isAccepted) return false;
+    if (decision !== "resume" || !isAccepted || !this.mayStart(item)) return false;
     this.onResume(item);
     this.#interruptions.set(id, "resumed");
     this.onContainerChange(this.#origins.get(id) ?? item, "starting");
@@ -205,6 +213,7 @@ export class Worker {
     const next = getNextState(this.#containers.get(id) ?? "assigned", desired, faultSource);
     const item = this.#origins.get(id);
     if (next === "starting" && item !== undefined && this.#waitsForRestarted(item)) return false;
+    if (next === "starting" && current?.kind === "task" && !this.mayStart(current)) return false;
     const isRejected = next === "ready" && item !== undefined && !this.accepts(item);
     if (next !== undefined) this.#report(id, isRejected ? "rejected" : next);
     return next !== undefined;

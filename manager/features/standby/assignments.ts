@@ -3,8 +3,8 @@ import type { View } from "../../../model/cluster/view.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { FeatureAssignments } from "../../assign/feature-assignments.ts";
-import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { listRequiredCounts } from "../../operations/restored-copies.ts";
+import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 
 /** Sends each task the counts that its volumes must have, so that a restored node does not start it on older data. */
 export const assignments: FeatureAssignments = {

@@ -12,8 +12,8 @@ import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
 import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
-import type { Draft } from "../../store/draft.ts";
 import { canFallBehind, markAsBehind } from "../../operations/restored-copies.ts";
+import type { Draft } from "../../store/draft.ts";
 import { applyStandbyEvent, markEmpty, type StandbyResult } from "../../volume/standby-transitions.ts";
 import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {

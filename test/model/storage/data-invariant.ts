@@ -25,6 +25,11 @@ export class DataInvariant {
   /** The stack that wrote each version. */
   readonly #owners = [""];
 
+  /** The versions that were once the latest. */
+  readonly #lineage = new Set<number>();
+  /** The number of times that a user has selected a copy, or has failed over. */
+  decisions = 0;
+
   /** The version that each installed standby copy had on its source. */
   readonly #origins = new Map<number, number>();
 
@@ -46,17 +51,39 @@ export class DataInvariant {
   /** Makes this copy the latest data, because a user has restored it. */
   choose(disk: SimulatedNode, name: string): void {
     this.#latest.set(name, disk.volumes.get(name) ?? 0);
+    this.#lineage.add(disk.volumes.get(name) ?? 0);
     this.#deleted.delete(name);
     this.#movedTo.delete(name);
     this.#deletedAfterMove.delete(name);
   }
 
-  /** Like `choose`, for a copy that may have the same version as the copy that it replaces. */
+  /** Like `choose`, for a user's choice between this copy and other copies. */
+  decide(disk: SimulatedNode, name: string): void {
+    this.decisions += 1;
+    this.choose(disk, name);
+  }
+
+  /** The disk with the latest data has been restored from a snapshot, which may lack the volume. */
+  rewind(disk: SimulatedNode, name: string): void {
+    this.choose(disk, name);
+    this.withDeletedCopy.add(name);
+    if (!disk.volumes.has(name)) this.#deleted.add(name);
+  }
+
+  getLatest(name: string): number | undefined {
+    return this.#latest.get(name);
+  }
+
+  wasLatest(version: number): boolean {
+    return this.#lineage.has(version);
+  }
+
+  /** Like `decide`, for a copy that may have the same version as the copy that it replaces. */
   select(disk: SimulatedNode, name: string): void {
     this.#protected.delete(disk.volumes.get(name) ?? 0);
     this.#abandoned.delete(name);
     this.renumber(disk, name);
-    this.choose(disk, name);
+    this.decide(disk, name);
   }
 
   abandon(name: string): void {

@@ -88,6 +88,9 @@ export class DiskSnapshots {
   }
 
   #listVersions(): readonly number[] {
-    return [...[...this.#disks.values()].flatMap(({ volumes }) => [...volumes.values()]), ...this.#standbys.listVersions()];
+    return [
+      ...[...this.#disks.values()].flatMap(({ volumes }) => [...volumes.values()]),
+      ...this.#standbys.listVersions(),
+    ];
   }
 }

@@ -9,7 +9,12 @@ import type { Controller, Job, LeaderPort } from "../../../manager/io/controller
 import { VirtualLeader } from "../../../manager/io/controller/test/virtual-leader.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { missingPathsQuery, standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
+import {
+  missingPathsQuery,
+  refreshCountsQuery,
+  standbyCopyQuery,
+  standbyStorageQuery,
+} from "../../../model/parse/node-queries.ts";
 import { standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -51,7 +56,8 @@ export class SimulatedLeader {
             undefined,
             signal,
             () => this.#commit(command),
-            command.kind === "noteStandby" && ["refreshed", "taskChecked"].includes(command.event.kind),
+            command.kind === "reportStandbyCopy" ||
+              (command.kind === "noteStandby" && ["refreshed", "taskChecked"].includes(command.event.kind)),
           ),
         openChannel: async (nodeId, { kind }, signal) => this.#openChannel(nodeId, kind, signal),
       };
@@ -144,6 +150,7 @@ export class SimulatedLeader {
           () => this.#handle(nodeId, topic, body),
           topic === standbyCopyQuery.topic ||
             topic === standbyStorageQuery.topic ||
+            topic === refreshCountsQuery.topic ||
             (topic === missingPathsQuery.topic && !this.#world.state.has("service", "trait", "moving")),
         ),
     });

@@ -23,7 +23,8 @@ export class SimulatedMover {
   }
 
   run(nodeId: NodeId, operation: MoveOperation): unknown {
-    const { volumes, marks } = assertPresent(this.#disks.get(nodeId), `the disk of ${nodeId}`);
+    const disk = assertPresent(this.#disks.get(nodeId), `the disk of ${nodeId}`);
+    const { volumes } = disk;
     switch (operation.kind) {
       case "inspect":
         return { volumes: this.getVersions(nodeId, operation.names).map(() => ({})) };
@@ -38,7 +39,7 @@ export class SimulatedMover {
         clearForInstall(volumes, operation);
         for (const [index, name] of names.entries()) {
           volumes.set(name, assertPresent(this.#staged.get(moveId)?.[index], "the staging volume"));
-          marks.delete(name);
+          disk.renew(name);
         }
         this.#installedMoves.add(moveId);
         return null;

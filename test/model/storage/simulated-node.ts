@@ -1,6 +1,7 @@
 import { assert, assertPresent } from "../../../base/assert.ts";
 import { type BackupJobItem, completeTag, type JobReport, type Snapshot } from "../../../model/backup/job.ts";
 import type { VolumeMark } from "../../../model/volume/mark.ts";
+import { applyDecision, createCount, type RefreshCount } from "../../../model/volume/refresh-count.ts";
 
 export interface SimulatedSnapshot extends Snapshot {
   readonly data: number;
@@ -36,7 +37,9 @@ export class SimulatedNode {
   readonly marks = new Map<string, VolumeMark>();
   /** The volumes whose own disk is not mounted. */
   readonly unmounted = new Set<string>();
-  readonly #recreations = new Map<string, number>();
+  readonly counts = new Map<string, RefreshCount>();
+  readonly #directoryIds = new Map<string, number>();
+  #recreations = 0;
   /** The volumes of the running containers, by task. */
   readonly containers = new Map<string, readonly string[]>();
   /** If set, jobs of this kind fail. */
@@ -56,12 +59,37 @@ export class SimulatedNode {
 
   recreate(name: string): void {
     this.volumes.set(name, 0);
+    this.renew(name);
+  }
+
+  /** Gives the volume a new directory, which has neither a mark nor a count. */
+  renew(name: string): void {
     this.marks.delete(name);
-    this.#recreations.set(name, (this.#recreations.get(name) ?? 0) + 1);
+    this.counts.delete(name);
+    this.#recreations += 1;
+    this.#directoryIds.set(name, this.#recreations);
+  }
+
+  readCounts(names: readonly string[]): readonly RefreshCount[] {
+    return names
+      .filter((name) => this.volumes.has(name))
+      .map((name) => applyDecision(this.counts.get(name) ?? createCount(name), this.marks.get(name)?.at ?? 0));
+  }
+
+  /** Takes a snapshot of the volumes, and returns a function that restores it. */
+  save(): () => void {
+    const maps: readonly Map<string, unknown>[] = [this.volumes, this.marks, this.counts, this.#directoryIds];
+    const saved = maps.map((map) => ({ map, entries: [...map] }));
+    return () => {
+      for (const { map, entries } of saved) {
+        map.clear();
+        for (const [key, value] of entries) map.set(key, value);
+      }
+    };
   }
 
   getDirectoryId(name: string): string {
-    return `${this.#recreations.get(name) ?? 0}`;
+    return `${this.#directoryIds.get(name) ?? 0}`;
   }
 
   /** Simulates a restart of skeind, which keeps only the reports of finished jobs. */

@@ -6,6 +6,7 @@ import type { AppliedChange } from "../../../manager/store/state.ts";
 import type { VolumeInventory } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
+import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { StandbyOperation, StorageReport } from "../../../model/volume/standby-protocol.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";
@@ -22,6 +23,7 @@ interface Files {
     readonly names: readonly string[];
     readonly versions: readonly number[];
     readonly capturedAt: number;
+    readonly refreshCounts: readonly RefreshCount[];
   };
   installed?: { readonly disk: SimulatedNode; readonly names: readonly string[] } | undefined;
 }
@@ -48,11 +50,12 @@ export class SimulatedStandbys {
     };
     switch (operation.kind) {
       case "stage":
-        return { volumes: readVersions().map(() => ({})) };
+        return { volumes: readVersions().map(() => ({ isEmpty: false })) };
       case "capture":
         files.snapshot = readVersions();
         return {};
       case "send":
+        for (const count of operation.refreshCounts ?? []) disk.counts.set(count.name, count);
         if (this.#world.state.node(operation.to)?.status.state !== "ready") throw createUnreachableError();
         files.received = assertPresent(files.snapshot, "the snapshot");
         return null;
@@ -63,6 +66,7 @@ export class SimulatedStandbys {
           names,
           versions: assertPresent(files.received, "the data"),
           capturedAt: operation.capturedAt,
+          refreshCounts: operation.refreshCounts ?? [],
         };
         return null;
       case "install":
@@ -104,7 +108,22 @@ export class SimulatedStandbys {
   describe(id: string): StorageReport {
     const { current, installed } = this.#files.get(id) ?? {};
     if (current === undefined || installed !== undefined) return {};
-    return { copy: { capturedAt: current.capturedAt, volumes: current.names.map((name) => ({ name })) } };
+    const { capturedAt, names, refreshCounts } = current;
+    return { copy: { capturedAt, volumes: names.map((name) => ({ name })), refreshCounts } };
+  }
+
+  listVersions(): readonly number[] {
+    return [...this.#files.values()].flatMap(({ current }) => current?.versions ?? []);
+  }
+
+  /** Takes a snapshot of the node's standby copies, and returns a function that restores it. */
+  save(disk: SimulatedNode): () => void {
+    const listOwn = () => [...this.#files].filter(([, { current }]) => current?.disk === disk);
+    const saved = listOwn().map(([id, files]) => ({ id, files: { ...files } }));
+    return () => {
+      for (const [id] of listOwn()) this.#files.delete(id);
+      for (const { id, files } of saved) this.#files.set(id, { ...files });
+    };
   }
 
   /** Deletes the complete copies, as `docker volume prune --all` does. */
@@ -125,7 +144,7 @@ export class SimulatedStandbys {
       const { installed, current } = this.#files.get(failover.standbyId) ?? {};
       assertInvariant(installed !== undefined, `${old.spec.Name} was switched to a copy that is not installed`);
       assertInvariant(failover.capturedAt <= (current?.capturedAt ?? 0), "the copy is older than reported");
-      if (installed !== undefined) for (const name of installed.names) this.#data.choose(installed.disk, name);
+      if (installed !== undefined) for (const name of installed.names) this.#data.decide(installed.disk, name);
     }
   }
 
@@ -138,7 +157,7 @@ export class SimulatedStandbys {
     clearForInstall(disk.volumes, { ...operation, moveId: id });
     for (const [index, name] of names.entries()) {
       this.#data.installStandby(disk, name, assertPresent(files.current.versions[index], "the captured version"));
-      disk.marks.delete(name);
+      disk.renew(name);
     }
     files.installed = { disk, names };
     return files.current.capturedAt;

@@ -29,7 +29,9 @@ function generateOperations(random: Random): readonly string[] {
     const history = Array.from({ length: 2 + random.below(3) }, () => random.pick(episodes) ?? [])
       .flat()
       // Short rounds stop in the middle of refreshes and moves.
-      .flatMap((line) => (line === "busy" || (line === "work" && random.chance(0.3)) ? `busy ${random.below(1_000)}` : line));
+      .flatMap((line) =>
+        line === "busy" || (line === "work" && random.chance(0.3)) ? `busy ${random.below(1_000)}` : line,
+      );
     for (const node of nodes) history.splice(random.below(history.length), 0, `snapshot ${node}`);
     const restored = ["@data", "@other"].filter((role) => random.chance(role === "@data" ? 0.8 : 0.3));
     lines.push(...history, ...restored.map((role) => `restore-disk ${role}`));
@@ -59,11 +61,7 @@ const moveAndReturn = `admin move shop_db 1 m1; ${settle}; admin move shop_db 1 
 test.each([
   ["the source of a standby copy", "skein.standby=1m", `snapshot w1; ${settle}; restore-disk w1`],
   ["a node that the data has left and returned to", "", `snapshot w1; ${moveAndReturn}; restore-disk w1`],
-  [
-    "that node after the old copy has expired",
-    "",
-    `snapshot w1; ${moveAndReturn}; restore-disk w1; wait 700000000`,
-  ],
+  ["that node after the old copy has expired", "", `snapshot w1; ${moveAndReturn}; restore-disk w1; wait 700000000`],
 ])("waits for a user after a restore of %s", async (_, labels, events) => {
   const start = `join w1; availability m1 pause; work; admin create shop_db volume=shop_data:/data ${labels}`.trim();
   const history = `${start}; work; heal; ${settle}; ${events}; heal; ${settle}; wait 700000000; ${settle}`;

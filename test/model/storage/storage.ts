@@ -23,6 +23,7 @@ import {
   missingPathsQuery,
   missingVolumesQuery,
   outsideDataQuery,
+  refreshCountsQuery,
   standbyCopyQuery,
   standbyStorageQuery,
   volumeMarkQuery,
@@ -35,12 +36,14 @@ import { getCopyState, getStandbyState } from "../../../model/volume/copy-state.
 import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
+import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { type StandbyOperation, standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { Worker } from "../worker.ts";
 import { CopyActions } from "./copy-actions.ts";
 import { DataInvariant } from "./data-invariant.ts";
+import { DiskSnapshots } from "./disk-snapshots.ts";
 import { checkOperations, checkOperationsEnded, listCompletedMoves } from "./operation-invariants.ts";
 import { checkContainerAccess, checkDataAccess, isDeployerCommand } from "./permission-invariant.ts";
 import { noReply, SimulatedLeader } from "./simulated-leader.ts";
@@ -62,6 +65,7 @@ const deliveriesPerStep = 4;
 export class Storage {
   readonly users: Users;
   readonly copies: CopyActions;
+  readonly snapshots: DiskSnapshots;
   readonly #reached: Set<string> | undefined;
   readonly #world: TestLeader;
   readonly #target = new SimulatedTarget();
@@ -88,6 +92,7 @@ export class Storage {
     this.#mover = new SimulatedMover(world, this.#disks);
     this.#standbys = new SimulatedStandbys(world, this.#data);
     this.copies = new CopyActions(world, this.#disks, this.#data, this.#standbys);
+    this.snapshots = new DiskSnapshots(this.#disks, this.#data, this.#standbys, reached);
     world.now = Date.parse("2026-03-02T12:00:00Z");
     world.mustRun({
       kind: "addBackupTarget",
@@ -108,12 +113,16 @@ export class Storage {
     if (nodeId === "w1") this.#data.write(disk, "blog_files");
     worker.onContainerChange = (item, state) => this.#trackContainer(nodeId, item, state);
     worker.accepts = ({ expectedVolumes = [] }) =>
-      expectedVolumes.every(({ name, hasData, decidedAt, directoryId = disk.getDirectoryId(name) }) => {
+      expectedVolumes.every(({ name, hasData, decidedAt, markedAt = 0, directoryId = disk.getDirectoryId(name) }) => {
         if (disk.unmounted.has(name)) return false;
         if (directoryId !== disk.getDirectoryId(name) && disk.volumes.get(name) === 0) return false;
         const mark = disk.marks.get(name);
+        if ((mark?.at ?? (directoryId === disk.getDirectoryId(name) ? markedAt : 0)) < markedAt) return false;
         return disk.volumes.has(name) ? mark?.isSuperseded !== true || mark.at <= decidedAt : !hasData;
       });
+    worker.mayStart = ({ refreshCounts = [], awaitsStandbyNode }) =>
+      awaitsStandbyNode !== true &&
+      listCountsBehind(disk.readCounts(refreshCounts.map(({ name }) => name)), refreshCounts).length === 0;
     const before = assertPresent(this.#world.state.node(nodeId)?.description, "the node's description");
     const description = {
       ...before,
@@ -208,6 +217,7 @@ export class Storage {
     for (let round = 0; round < deliveriesPerStep; round += 1) {
       count += await this.#leader.deliver(random);
       this.#data.checkNothingLost();
+      this.snapshots.checkNothingLost();
     }
     return count;
   }
@@ -243,6 +253,7 @@ export class Storage {
   }
 
   #recordState(copy: Volume): void {
+    this.snapshots.checkCopy(copy);
     const state = getCopyState(copy);
     this.#reached?.add(state.kind === "old" ? state.why : state.kind);
     if (state.kind === "reserved" && state.lostHost !== undefined) this.#reached?.add("lost-source");
@@ -276,6 +287,7 @@ export class Storage {
   #checkStart(nodeId: NodeId, item: TaskItem, names: readonly string[]): void {
     const disk = this.#getDisk(nodeId);
     checkContainerAccess(item);
+    this.snapshots.checkStart(item.id);
     for (const name of names) {
       // After a volume was deleted, a service that has not used its data starts fresh.
       if (this.#data.isCurrentCopyDeleted(name) && !this.#usedVolumes.get(item.serviceId)?.has(name))
@@ -332,6 +344,8 @@ export class Storage {
         return this.#standbys.run(nodeId, this.#getDisk(nodeId), body as StandbyOperation);
       case standbyStorageQuery.topic:
         return this.#standbys.describe(body as string);
+      case refreshCountsQuery.topic:
+        return this.#getDisk(nodeId).readCounts(body as readonly string[]);
       case standbyCopyQuery.topic:
         return this.#standbys.hasCopy(body as string);
       case fingerprintsQuery.topic:

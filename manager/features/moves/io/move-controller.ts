@@ -6,7 +6,14 @@ import type { Volume } from "../../../../model/cluster/volume.ts";
 import { parseRemovalOutcome } from "../../../../model/parse/move-message.ts";
 import { missingVolumesQuery, volumeMarkQuery } from "../../../../model/parse/node-queries.ts";
 import type { Service } from "../../../../model/service/service.ts";
-import { getOldCopy, getReservation, getStandbyState, mayBeMounted, mayHoldLocalData, isBehindCopy } from "../../../../model/volume/copy-state.ts";
+import {
+  getOldCopy,
+  getReservation,
+  getStandbyState,
+  isBehindCopy,
+  mayBeMounted,
+  mayHoldLocalData,
+} from "../../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";

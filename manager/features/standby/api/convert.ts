@@ -1,4 +1,3 @@
-import { isBehindCopy } from "../../../../model/volume/copy-state.ts";
 import type { Instant } from "../../../../base/clock.ts";
 import { getStorageName } from "../../../../base/standby-storage.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
@@ -6,6 +5,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { isBehindCopy } from "../../../../model/volume/copy-state.ts";
 import { type CompleteStandby, isKeptForUser } from "../../../../model/volume/standby.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../../volume/move-checks.ts";
@@ -92,9 +92,12 @@ function listKeptCopies(view: View, service: Service, source: Source): NonNullab
     isSourceLost(view, standby) ||
     standby.volumes.some((name) => view.volume(volumeId(standby.from, name)) === undefined);
   // Until a user has chosen, such a copy is the default for a failover.
-  const isOffered = ({ isNewerThanSource }: CompleteStandby): boolean => isNewerThanSource === true && isOutdated(view, source);
+  const isOffered = ({ isNewerThanSource }: CompleteStandby): boolean =>
+    isNewerThanSource === true && isOutdated(view, source);
   return listSelectableCopies(view, service, source)
-    .filter((standby) => (isKeptForUser(standby) && !isOffered(standby)) || (standby.from !== source.from && isLost(standby)))
+    .filter(
+      (standby) => (isKeptForUser(standby) && !isOffered(standby)) || (standby.from !== source.from && isLost(standby)),
+    )
     .map(({ id, to, capturedAt, emptiedVolumes }) => ({
       Hostname: getNodeName(view, to),
       Volume: getStorageName(id),
