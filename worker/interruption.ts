@@ -41,7 +41,7 @@ export function mayShareData({ localRestart: { blockedBy } = {}, spec }: TaskIte
 const minResumedRunMs = 10_000;
 
 /**
- * A failure this soon after a resume counts as part of the interruption. Its usual cause is a PID or lock file that the
+ * An exit this soon after a resume counts as part of the interruption. Its usual cause is a PID or lock file that the
  * stopped process has left in the container, so a new container works.
  */
 export function hasJustResumed(resumedAt: MonotonicTime | undefined, now: MonotonicTime): boolean {

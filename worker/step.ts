@@ -420,7 +420,7 @@ function waitForDataPlane(context: TaskContext, now: MonotonicTime): Step {
 }
 
 function reportExit(context: TaskContext, container: ContainerStatus, now: MonotonicTime): Step {
-  if (container.exitCode !== 0 && context.stop === undefined && hasJustResumed(context.resumedAt, now)) {
+  if (context.stop === undefined && hasJustResumed(context.resumedAt, now)) {
     const cause = `it exited with code ${container.exitCode} when it was started again`;
     return { do: "report", report: buildInterruptionReport(context, cause) };
   }

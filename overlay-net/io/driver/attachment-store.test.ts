@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -72,4 +72,15 @@ test("does not store the swarm's encryption secret", async () => {
   expect(new AttachmentStore(directory).self?.encryption?.covers).toBe("mesh");
   for (const name of ["attachments.json", "networks.json"])
     expect(readFileSync(join(directory, name), "utf8")).not.toContain("sesame");
+});
+
+test("accepts an endpoint on a full disk, and writes it when there is space again", () => {
+  const store = new AttachmentStore(directory);
+  const temporaryFile = join(directory, "attachments.json.new");
+  symlinkSync("/dev/full", temporaryFile);
+  store.setEndpoint("e1", endpoint);
+  expect(store.endpoint("e1")).toEqual(endpoint);
+  rmSync(temporaryFile);
+  store.close();
+  expect(new AttachmentStore(directory).endpoint("e1")).toEqual(endpoint);
 });

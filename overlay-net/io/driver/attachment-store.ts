@@ -1,8 +1,10 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { NetworkId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
+import { isDiskFullError } from "../../../model/node/full-disk.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 
 /** Maps an engine network to a swarm network or to the node's gateway network. */
@@ -49,6 +51,8 @@ export interface EndpointRecord {
   readonly sandbox?: string;
 }
 
+const retryMs = 5_000;
+
 type Table<Value> = Readonly<Record<string, Value>>;
 
 interface StateFileContent {
@@ -74,8 +78,9 @@ export class AttachmentStore {
   #self: SelfItem | undefined;
   #networks: Table<NetworkRecord>;
   readonly #endpoints: Map<string, EndpointRecord>;
-  /** Set when the file still lists endpoints that have been removed. */
+  /** Set while the file's endpoints are outdated. */
   #isDirty = false;
+  #retryTimer: NodeJS.Timeout | undefined;
 
   constructor(directory: string) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -169,10 +174,16 @@ export class AttachmentStore {
     await this.#networksWriter.request();
   }
 
-  /** Stores an endpoint's record. */
+  /** Stores an endpoint's record. A full disk only delays the write, because the container must start anyway. */
   setEndpoint(id: string, record: EndpointRecord): void {
     this.#endpoints.set(id, record);
-    this.#write();
+    this.#isDirty = true;
+    try {
+      this.#write();
+    } catch (error) {
+      if (!isDiskFullError(getErrorMessage(error))) throw error;
+      this.#retryTimer ??= setInterval(() => this.#flush(), retryMs).unref();
+    }
   }
 
   /** Records that the container left the network. The file is updated with the next write. */
@@ -191,6 +202,11 @@ export class AttachmentStore {
 
   /** Flushes pending changes. Call this on shutdown. */
   close(): void {
+    this.#flush();
+    clearInterval(this.#retryTimer);
+  }
+
+  #flush(): void {
     try {
       if (this.#isDirty) this.#write();
     } catch {
@@ -207,6 +223,8 @@ export class AttachmentStore {
     });
     renameSync(`${path}.new`, path);
     this.#isDirty = false;
+    clearInterval(this.#retryTimer);
+    this.#retryTimer = undefined;
   }
 
   #writeNetworks(): Promise<void> {

@@ -54,21 +54,23 @@ test.each([0, 143, 255])("starts the same container after the engine has stopped
   node.engine.startAgain();
   await node.untilResumed();
   expect([node.count("create"), node.getReport()?.isInterrupted]).toEqual([1, undefined]);
+  vi.spyOn(node.harness.clock, "monotonic").mockReturnValue(node.harness.clock.monotonic() + 10_000);
   node.engine.exit(name, 0);
   await node.harness.untilState("t1", "complete");
 });
 
 test.each([
-  ["asks for a new container without an attempt if the resumed container fails at once", 0, true],
-  ["reports an ordinary failure if the resumed container fails later", 10_000, undefined],
-])("%s", async (_, ranMs, isInterrupted) => {
+  ["asks for a new container without an attempt if the resumed container fails at once", 0, true, 1],
+  ["also does so if the resumed container exits with 0, as some servers do for a stale PID file", 0, true, 0],
+  ["reports an ordinary failure if the resumed container fails later", 10_000, undefined, 1],
+])("%s", async (_, ranMs, isInterrupted, exitCode) => {
   const node = await run(createTask());
   // Stop the monotonic clock at the resume, so that the result does not depend on the speed of the host.
   const monotonic = vi.spyOn(node.harness.clock, "monotonic").mockReturnValue(node.harness.clock.monotonic());
   node.restartEngine();
   await node.untilResumed();
   monotonic.mockReturnValue(node.harness.clock.monotonic() + ranMs);
-  node.engine.exit(name, 1);
+  node.engine.exit(name, exitCode);
   await node.harness.untilState("t1", "failed");
   expect(node.getReport()?.isInterrupted).toBe(isInterrupted);
 });
