@@ -1,5 +1,6 @@
 import { isSame } from "../model/service/spec-equality.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
+import { withholdsTraffic } from "../model/task/checks.ts";
 import { isTerminal } from "../model/task/task.ts";
 import type { LocalReport } from "./local-restart.ts";
 
@@ -16,7 +17,7 @@ export function changesTraffic(report: LocalReport, previous: LocalReport | unde
 }
 
 function getCheckFlags(report: LocalReport | undefined): Pick<TaskItem, "isUnready" | "isPrimary"> {
-  if (report?.checks?.ready?.isPassing === false) return { isUnready: true };
+  if (withholdsTraffic(report?.checks)) return { isUnready: true };
   return report?.checks?.primary?.isPassing === true ? { isPrimary: true } : {};
 }
 

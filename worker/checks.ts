@@ -21,6 +21,8 @@ export interface CheckState {
   readonly isConfirmed: boolean;
   /** The number of consecutive failed probes while the result is still passing. */
   readonly failures: number;
+  /** See `CheckResult.keepsTraffic`. */
+  readonly keepsTraffic?: true;
   /** The time of the first probe, until the check has passed once. */
   readonly startedAt?: MonotonicTime;
   readonly reportedOutput?: { readonly pattern: string; readonly at: MonotonicTime; readonly updates: number };
@@ -31,8 +33,10 @@ const maxOutputLength = 300;
 /** Each report is a Raft write, so the delay before a different output is reported doubles with each such report. */
 const outputDelayMs = { first: 1_000, max: 300_000 } as const;
 
-export function createCheckState(result: CheckResult | undefined, now: MonotonicTime): CheckState {
-  return { result, isConfirmed: false, failures: 0, ...(result === undefined && { startedAt: now }) };
+/** `isNewReadyCheck` is true if a `ready` check has just been added to a running task, or has a new probe. */
+export function createCheckState(result: CheckResult | undefined, now: MonotonicTime, isNewReadyCheck = false): CheckState {
+  const keepsTraffic = result?.keepsTraffic === true || (isNewReadyCheck && result?.isPassing !== false);
+  return { result, isConfirmed: false, failures: 0, ...(keepsTraffic && { keepsTraffic }), ...(result === undefined && { startedAt: now }) };
 }
 
 export function applyProbe(state: CheckState, check: Check, probe: ProbeResult, now: MonotonicTime): CheckState {
@@ -50,7 +54,8 @@ export function applyProbe(state: CheckState, check: Check, probe: ProbeResult, 
     if (last.pattern === pattern || now < last.at + delayMs) return state;
   }
   const reportedOutput = { pattern, at: now, updates: last === undefined ? 0 : last.updates + 1 };
-  return { ...state, result: { isPassing: false, output }, isConfirmed: true, failures: 0, reportedOutput };
+  const result = { isPassing: false, output, ...(state.keepsTraffic && { keepsTraffic: true }) };
+  return { ...state, result, isConfirmed: true, failures: 0, reportedOutput };
 }
 
 /** Returns the delay before the next probe. A new task is probed more often, so that it gets its traffic soon. */

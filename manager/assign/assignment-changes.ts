@@ -12,7 +12,7 @@ import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { claimsStorage } from "../../model/task/backends.ts";
-import { failsReadyCheck, passesPrimaryCheck } from "../../model/task/checks.ts";
+import { withholdsTraffic, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
@@ -271,7 +271,7 @@ function getRecordsFingerprint(task: Task | undefined): string {
   const { ports, wasOpen } = task.status.closedPorts ?? {};
   return JSON.stringify([
     role,
-    failsReadyCheck(task),
+    withholdsTraffic(task.status.checks),
     primarySince,
     task.canary,
     getContainerDnsNames(task),

@@ -23,7 +23,7 @@ import type {
   ServiceItem,
 } from "../../model/task/assignment.ts";
 import { isBackend, listDnsOnlyTasks, routesToPrimary, selectBackends } from "../../model/task/backends.ts";
-import { failsReadyCheck } from "../../model/task/checks.ts";
+import { withholdsTraffic } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
@@ -118,7 +118,7 @@ export function buildServiceItem(view: View, networkId: NetworkId, service: Serv
   // Members that are all still starting may look for each other under the name of the service.
   const isWithheld = (task: Task): boolean =>
     hasPrimary ||
-    failsReadyCheck(task) ||
+    withholdsTraffic(task.status.checks) ||
     isBackend(task) ||
     (backends.length > 0 && isMember(task.spec) && getTrafficRole(task) === "starting");
   const starting = listDnsOnlyTasks(service, tasks)

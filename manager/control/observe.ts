@@ -8,7 +8,8 @@ import { recordDown } from "../../model/node/flapping.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
+import { redactOutput } from "../../model/task/redact-output.ts";
+import { type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
@@ -47,9 +48,10 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
   if (JSON.stringify(next) !== JSON.stringify(node)) draft.put("node", next);
 }
 
-function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: Instant): void {
-  const stored = draft.task(report.taskId);
+function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: Instant): void {
+  const stored = draft.task(received.taskId);
   if (stored === undefined || stored.nodeId !== nodeId) return;
+  const report = redactChecks(draft, stored, received);
   // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
   const task = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
   if (task !== stored) draft.put("task", task);
@@ -70,6 +72,16 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const wasPrimary = away === undefined && passesPrimaryCheck(task);
   if (wasPrimary || report.checks?.primary?.isPassing === true) forgetLostPrimaries(draft, task);
   observeStandalone(draft, task, report);
+}
+
+/** The output of a check reaches read-only users and webhooks. */
+function redactChecks(draft: Draft, task: Task, report: TaskReport): TaskReport {
+  if (report.checks === undefined) return report;
+  const entries = Object.entries(report.checks).map(([name, result]): [string, CheckResult] => [
+    name,
+    { ...result, output: redactOutput(draft, task, result.output) },
+  ]);
+  return { ...report, checks: Object.fromEntries(entries) };
 }
 
 /** A primary whose node was down has to pass again, so that it does not take precedence over its successor. */

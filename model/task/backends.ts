@@ -4,7 +4,7 @@ import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
 import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
-import { failsReadyCheck, getTaskChecks, passesPrimaryCheck } from "./checks.ts";
+import { withholdsTraffic, getTaskChecks, passesPrimaryCheck } from "./checks.ts";
 import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
 
@@ -34,7 +34,7 @@ export function selectBackends(service: Service, tasks: readonly Task[]): readon
  */
 function selectReadyTasks(tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
-  return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !failsReadyCheck(task));
+  return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
 }
 
 /** Whether only the primary may receive the service's traffic, so that connections to the other tasks are reset. */
@@ -62,7 +62,7 @@ export function findPrimary(tasks: readonly Task[]): Task | undefined {
     .sort((left, right) => getPassingSince(left) - getPassingSince(right) || compareByAge(left, right));
   if (passing.some((task) => task.away === undefined && !isExcludedFromTraffic(task))) return passing.find(isBackend);
   const last = passing.sort((left, right) => (left.away ?? 0) - (right.away ?? 0)).at(-1);
-  return last !== undefined && !failsReadyCheck(last) && listUnreplacedTasks(tasks).includes(last) ? last : undefined;
+  return last !== undefined && !withholdsTraffic(last.status.checks) && listUnreplacedTasks(tasks).includes(last) ? last : undefined;
 }
 
 /** Returns the tasks that have DNS records, but are not among the selected backends. */

@@ -23,6 +23,11 @@ export interface CheckResult {
   readonly isPassing: boolean;
   /** The reason for a failure, as one line of printable text. Empty while the check passes. */
   readonly output: string;
+  /**
+   * Set if a `ready` check was added or changed while the task was ready, and has not passed since. The labels reach all
+   * tasks at once, so a typing error would otherwise take the whole service offline.
+   */
+  readonly keepsTraffic?: boolean;
 }
 
 export interface CheckStatus extends CheckResult {
@@ -36,6 +41,11 @@ export type CheckStatuses = { readonly [Name in CheckName]?: CheckStatus };
 /** Whether the last report says that the task fails its `ready` check. */
 export function failsReadyCheck({ status }: Pick<Task, "status">): boolean {
   return status.checks?.ready?.isPassing === false;
+}
+
+/** Whether the `ready` check in a task's status or report takes the task out of load balancing. */
+export function withholdsTraffic(checks: CheckResults | undefined): boolean {
+  return checks?.ready?.isPassing === false && checks.ready.keepsTraffic !== true;
 }
 
 /** Returns undefined unless the task fails its `ready` check. */

@@ -1,5 +1,5 @@
 import { isExcludedFromTraffic } from "../release/hold.ts";
-import { failsReadyCheck } from "./checks.ts";
+import { withholdsTraffic } from "./checks.ts";
 import { isDesiredAlive, type Task } from "./task.ts";
 
 /**
@@ -18,13 +18,13 @@ export function getTrafficRole(task: Task): TrafficRole {
   const { state, isStarted, isInterrupted } = task.status;
   const isReachable = task.away === undefined;
   if (isExcludedFromTraffic(task))
-    return task.canary !== undefined && isReachable && wasLastRunning(task) && !failsReadyCheck(task)
+    return task.canary !== undefined && isReachable && wasLastRunning(task) && !withholdsTraffic(task.status.checks)
       ? "preview"
       : "none";
   if (!isDesiredAlive(task)) return state === "running" ? "draining" : "none";
   if (!wasLastRunning(task))
     return isReachable && isStarted === true && (state === "starting" || isInterrupted === true) ? "starting" : "none";
-  if (isReachable) return failsReadyCheck(task) ? "unready" : "serving";
+  if (isReachable) return withholdsTraffic(task.status.checks) ? "unready" : "serving";
   // The replacement of a standalone container is a separate service that has the same DNS names.
   return task.spec.Runtime === "attachment" ? "none" : "unconfirmed";
 }

@@ -66,6 +66,14 @@ describe.each([
     expect(getService().spec.Labels["skein.backup.command"]).toBeUndefined();
   });
 
+  test.each(["skein.ready.command=mine", "skein.primary.http=:2375/info", "skein.ready.tcp=22"])(
+    "cannot add the check %s to a privileged service",
+    (label) => {
+      start(compose("bind=/srv"));
+      expect(() => deploy(ci, compose(label))).toThrow("a bind mount of /srv");
+    },
+  );
+
   test("cannot redirect a host mount of the replicas with a label", () => {
     start(compose("bind=/srv/{{.Service.Labels.dir}}", "label=dir=shop"));
     expect(() => deploy(ci, compose(held, "label=dir=../etc"))).toThrow("from the host");

@@ -6,7 +6,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
+import { failsReadyCheck, passesPrimaryCheck, withholdsTraffic } from "../../../model/task/checks.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 
 /** A start, an election and a switchover all cause these states briefly. */
@@ -43,7 +43,7 @@ function checkReadiness(view: View, name: string, running: readonly Task[], now:
   const getSince = ({ status }: Task): Instant => status.checks?.ready?.since ?? now;
   const [task] = unready.toSorted((left, right) => getSince(left) - getSince(right));
   if (task === undefined || now - getSince(task) < graceMs.unready) return undefined;
-  const isServed = unready.length < reachable.length;
+  const isServed = reachable.some(({ status }) => !withholdsTraffic(status.checks));
   const subject = unready.length === 1 ? `A task of ${name} is` : `${unready.length} tasks of ${name} are`;
   return {
     level: isServed ? "warning" : "error",

@@ -9,7 +9,7 @@ import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { type Check, type CheckName, checkNames } from "../../../model/labels/checks.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { applyProbe, createCheckState, getCheckResults, getProbeDelay, type ProbeResult } from "../../checks.ts";
+import { applyProbe, type CheckState, createCheckState, getCheckResults, getProbeDelay, type ProbeResult } from "../../checks.ts";
 import type { Prober } from "./probe.ts";
 import type { TaskRecord } from "./task-record.ts";
 
@@ -44,7 +44,7 @@ export class CheckRunner {
 
   /** Starts and stops the task's probes. Call this whenever its assignment or its container may have changed. */
   update(record: TaskRecord): void {
-    const { item, container, isUnassigned } = record.context;
+    const { item, container, isUnassigned, report } = record.context;
     const pid = container?.state === "running" && !isUnassigned ? container.pid : 0;
     for (const name of checkNames) {
       const key = `${record.id}/${name}`;
@@ -59,7 +59,10 @@ export class CheckRunner {
       const abortController = new AbortController();
       this.#loops.set(key, { check, pid, abortController });
       const signal = AbortSignal.any([abortController.signal, this.#options.signal]);
-      const work = this.#run(record, name, check, signal).finally(() => this.#pendingLoops.delete(work));
+      const result = getCheckResults(record.context)?.[name];
+      const isNew = report?.state === "running" && (result === undefined || !isSame(loop?.check.probe ?? check.probe, check.probe));
+      const state = createCheckState(result, this.#options.clock.monotonic(), name === "ready" && isNew);
+      const work = this.#run(record, { name, check, state }, signal).finally(() => this.#pendingLoops.delete(work));
       this.#pendingLoops.add(work);
     }
   }
@@ -69,9 +72,10 @@ export class CheckRunner {
     await Promise.all(this.#pendingLoops);
   }
 
-  async #run(record: TaskRecord, name: CheckName, check: Check, signal: AbortSignal): Promise<void> {
+  async #run(record: TaskRecord, start: { readonly name: CheckName; readonly check: Check; readonly state: CheckState }, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    let state = createCheckState(getCheckResults(record.context)?.[name], clock.monotonic());
+    const { name, check } = start;
+    let { state } = start;
     while (!signal.aborted) {
       const probe = await this.#probe(record, check, signal);
       if (signal.aborted) return;

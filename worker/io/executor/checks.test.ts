@@ -81,6 +81,12 @@ describe("a task with checks", () => {
     failingPorts.add(2);
     assign({ ready: check(2) });
     await until("the changed check", () => last()?.checks?.ready?.isPassing === false);
+    expect(last()?.checks?.ready?.keepsTraffic).toBe(true);
+    failingPorts.clear();
+    await until("the first success", () => last()?.checks?.ready?.isPassing === true);
+    failingPorts.add(2);
+    await until("a real failure", () => last()?.checks?.ready?.isPassing === false);
+    expect(last()?.checks?.ready?.keepsTraffic).toBeUndefined();
     assign();
     await until("the removal", () => last()?.checks === undefined);
     expect(engine.calls.slice(calls.length).filter((call) => /^(create|start|signal)/.test(call))).toEqual([]);

@@ -6,7 +6,7 @@ import { toPrintable } from "../../../../base/printable.ts";
 import { healthOutputQuery } from "../../../../model/parse/node-queries.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
-import { redactOutput } from "../redact.ts";
+import { redactOutput } from "../../../../model/task/redact-output.ts";
 
 export type TaskOutputPort = Pick<ManagerBackend, "view" | "logs" | "queryClientOf">;
 

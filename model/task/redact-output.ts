@@ -1,6 +1,6 @@
-import { asId } from "../../../base/id.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { asId } from "../../base/id.ts";
+import type { View } from "../cluster/view.ts";
+import type { Task } from "./task.ts";
 
 /** Shorter values, such as "true" or "5432", also occur in ordinary text. */
 const minValueLength = 6;

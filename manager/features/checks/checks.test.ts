@@ -1,0 +1,105 @@
+import { beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import { type CheckResult, type CheckResults, getTaskChecks } from "../../../model/task/checks.ts";
+import { isRunning, type Task } from "../../../model/task/task.ts";
+import { getTrafficRole } from "../../../model/task/traffic-role.ts";
+import { findServiceProblems } from "../../api/overview/problem.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { getOldNodeWarnings } from "./compat/old-nodes.ts";
+import { getMemberWarnings } from "./spec-warnings.ts";
+
+const pass: CheckResult = { isPassing: true, output: "" };
+const fail: CheckResult = { isPassing: false, output: "HTTP 503" };
+let script: ScenarioRunner;
+
+function run(...lines: readonly string[]): void {
+  for (const line of lines) script.run(line);
+}
+
+const getService = (): ConfiguredService =>
+  getRequestedService(assertPresent(script.world.state.serviceByName("db"), "db"));
+const getTask = (slot: number): Task =>
+  assertPresent([...script.world.state.tasks()].find((task) => task.slot === slot && isRunning(task)), "a task");
+
+/** Reports the results of the slots from 1. */
+function report(...results: readonly CheckResults[]): void {
+  for (const [index, checks] of results.entries()) {
+    const { id, nodeId } = getTask(index + 1);
+    const reports = [{ taskId: id, state: "running", timestamp: 0, message: "", checks } as const];
+    script.world.observe({ kind: "reports", nodeId: assertPresent(nodeId, "a node"), reports });
+  }
+}
+
+const listProblems = (afterMs: number): readonly string[] =>
+  findServiceProblems(script.world.state, getService(), script.world.now + afterMs).map(
+    ({ level, title, cause }) => `${level}: ${title}: ${cause}`,
+  );
+
+beforeEach(() => {
+  script = new ScenarioRunner();
+  run("nodes w1", "create db replicas=2 max=1 skein.ready.tcp=1 skein.primary.tcp=2", "work");
+});
+
+test("reports a task that stays unready, and an outage if no task is ready", () => {
+  report({ ready: pass, primary: pass }, { ready: fail, primary: fail });
+  expect(listProblems(30_000)).toEqual([]);
+  expect(listProblems(60_000)).toEqual([
+    "warning: A task of db is not ready: the ready check of slot 2 on w1 fails: HTTP 503",
+  ]);
+  report({ ready: fail, primary: fail });
+  expect(listProblems(60_000)).toEqual([expect.stringContaining("error: db is not ready")]);
+});
+
+test("reports a missing primary and two primaries, but not a switchover", () => {
+  report({ ready: pass, primary: fail }, { ready: pass, primary: fail });
+  expect(listProblems(10_000)).toEqual([]);
+  expect(listProblems(30_000)).toEqual([
+    "error: db has no primary: no reachable task passes the primary check; slot 1 on m1: HTTP 503",
+  ]);
+  report({ ready: pass, primary: pass }, { ready: pass, primary: pass });
+  expect(listProblems(1_000)).toEqual([]);
+  expect(listProblems(5_000)).toEqual([expect.stringContaining("db has 2 primaries: slot 1 on m1 and slot 2 on w1")]);
+});
+
+test("keeps the traffic on tasks whose new ready check has never passed, and warns", () => {
+  const ready = { ...fail, keepsTraffic: true };
+  report({ ready, primary: pass }, { ready, primary: fail });
+  expect(getTrafficRole(getTask(1))).toBe("serving");
+  expect(listProblems(60_000)).toEqual([expect.stringContaining("warning: 2 tasks of db are not ready")]);
+});
+
+test("masks a password in the output of a check", () => {
+  report({ ready: { isPassing: false, output: "no reply from postgres://app:hunter2@db" } });
+  expect(getTask(1).status.checks?.ready?.output).toBe("no reply from postgres://app:***@db");
+});
+
+test("applies a changed check to running tasks, unless the same update replaces them", () => {
+  const getProbe = (): unknown => getTaskChecks(getService(), getTask(2)).ready?.probe;
+  run("update db skein.ready.tcp=3");
+  expect(getProbe()).toEqual({ kind: "tcp", port: 3 });
+  run("update db image=db:2 skein.ready.tcp=4");
+  expect(getProbe()).toEqual({ kind: "tcp", port: 3 });
+});
+
+test("warns about a node that cannot run checks", () => {
+  const { state } = script.world;
+  const nodeId = asId<"node">("w1");
+  const description = assertPresent(state.node(nodeId)?.description, "a description");
+  const setVersion = (version: string): readonly string[] => {
+    const status = { kind: "nodeStatus", nodeId, state: "ready", message: "" } as const;
+    script.world.observe({ ...status, description: { ...description, engineLabels: { "skein.version": version } } });
+    return getOldNodeWarnings(script.world.state, getService().spec);
+  };
+  expect(setVersion("0.3.0")).toEqual([expect.stringContaining("upgrade w1")]);
+  expect(setVersion("0.4.0-rc.1")).toEqual([]);
+});
+
+test("warns about a set of members without any check", () => {
+  const options = ["replicas=3", "hostname=db-{{.Task.Slot}}", "volume=data:/data"];
+  expect(getMemberWarnings(serviceSpec("db", options))).toEqual([expect.stringContaining("without a ready check")]);
+  expect(getMemberWarnings(serviceSpec("db", [...options, "skein.ready.tcp=1"]))).toEqual([]);
+});
