@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
@@ -44,12 +45,15 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   const localImagesByName = new Map<string, readonly LocalImage[]>();
   const temporaryTags: string[] = [];
   try {
-    for (const build of builds) {
-      const platforms = choosePlatforms(build, { stack, compose, nodes });
-      localImagesByName.set(
-        build.name,
-        await buildImage(context, build, { docker, platforms, compose, temporaryTags }),
-      );
+    const planned = builds.map((build) => ({ build, platforms: choosePlatforms(build, { stack, compose, nodes }) }));
+    for (const { build, platforms } of planned) {
+      if (localImagesByName.has(build.name)) continue;
+      // Services with the same build section, such as an application and its worker, need only one build.
+      const names = planned
+        .filter((other) => isDeepStrictEqual([other.build.section, other.platforms], [build.section, platforms]))
+        .map((other) => other.build.name);
+      const built = await buildImage(context, build, { names, docker, platforms, compose, temporaryTags });
+      for (const name of names) localImagesByName.set(name, built);
     }
     for (const [name, variants] of localImagesByName) {
       const request = { docker, name, stack, images: variants, stored, defersTag: true };
@@ -92,6 +96,8 @@ function shouldBuild(
 }
 
 interface BuildSettings {
+  /** All names of the image. */
+  readonly names: readonly string[];
   readonly docker: LocalDocker;
   readonly platforms: readonly string[];
   readonly compose: Compose;
@@ -105,13 +111,14 @@ const cacheExportHint =
 /** Builds each platform separately, because Docker's classic image store cannot hold a multi-platform image. */
 async function buildImage(
   { terminal, environment }: Context,
-  { name, service, section }: ImageBuild,
-  { docker, platforms, compose, temporaryTags }: BuildSettings,
+  { service, section }: ImageBuild,
+  { names, docker, platforms, compose, temporaryTags }: BuildSettings,
 ): Promise<readonly LocalImage[]> {
   const images: LocalImage[] = [];
+  const name = names.join(", ");
   for (const platform of platforms.length > 0 ? platforms : [undefined]) {
     const subject = platform === undefined ? name : `${name} for ${platform}`;
-    const tags = [name, ...(section.tags ?? [])].map((tag) =>
+    const tags = [...names, ...(section.tags ?? [])].map((tag) =>
       platforms.length > 1 ? withPlatformSuffix(tag, platform ?? "") : tag,
     );
     terminal.printLine(`Building ${subject}`);

@@ -68,7 +68,7 @@ test("creates each service after its dependencies are running, and waits for all
   expect(stdout).toMatch(
     /Creating network shop_default\n[\s\S]*Creating service shop_db\n[\s\S]*Creating service shop_web\n/,
   );
-  expect(stdout).toMatch(/All 2 services converged\n$/);
+  expect(stdout).toMatch(/\nshop_web +1\/1 +1 +running\n$/);
 });
 
 test("stops dependents first and starts them last, and neither they nor a deploy rerun a completed job", async () => {

@@ -42,6 +42,13 @@ const getImages = () => ["api", "web"].map(getImage).join();
 const readHistory = async () =>
   (await run("stack history --format {{.Revision}}/{{.Action}}/{{.State}} shop")).stdout.trim().split("\n");
 
+/** Returns the rows of the closing table, sorted by service. */
+const readTable = (output: string) =>
+  output
+    .match(/^shop_\w+ {3}.*/gm)
+    ?.map((row) => row.replace(/ {3,}/g, "|"))
+    .sort();
+
 /** Starts a deploy whose tasks do not start, and resolves once the managers have accepted it. */
 async function startStuckDeploy(version: number, flags = "") {
   cluster.pauseTasks();
@@ -59,11 +66,17 @@ function failApi(): void {
 test("prints only the services that change, and creates no revision for an unchanged stack", async () => {
   await deploy(1);
   const { stdout } = await deploy(2);
-  expect(stdout).toMatch(
-    /^Deploying revision 2 of stack shop\nCreating config shop_site.2\n.*All 3 services converged\n$/s,
-  );
+  expect(stdout).toMatch(/^Deploying revision 2 of stack shop\nCreating config shop_site.2\n/);
+  const rows = ["shop_api|1/1|2|running", "shop_db|1/1|2|running", "shop_web|1/1|2|running"];
+  expect(readTable(stdout)).toEqual(rows);
   expect(stdout.match(/^Updating service \w+/gm)).toEqual(["Updating service shop_api", "Updating service shop_web"]);
-  expect(await deploy(2)).toEqual({ exitCode: 0, stdout: "Stack shop is unchanged\n", stderr: "" });
+  const again = await deploy(2);
+  expect(again).toEqual({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^Stack shop is unchanged\nSERVICE/),
+    stderr: "",
+  });
+  expect(readTable(again.stdout)).toEqual(rows);
   expect(await readHistory()).toEqual(["2/deploy/succeeded", "1/deploy/succeeded"]);
 });
 
@@ -112,15 +125,54 @@ test("lists the revision of each service after a failure", async () => {
   const { exitCode, stderr } = await outcome;
   expect(exitCode).toBe(1);
   expect(stderr).toContain("revision 2 of stack shop failed: service shop_api did not converge");
-  expect(stderr).toMatch(
-    /shop_api: revision 2\n.*shop_web: revision 1\nTo restore revision 1, run: skein stack rollback --to 1 shop\n$/s,
-  );
+  expect(stderr).toContain("update paused: a new task failed: task: non-zero exit (7)\n");
+  expect(readTable(stderr)).toEqual(["shop_api|0/1|-|failed", "shop_db|1/1|2|running", "shop_web|1/1|1|not deployed"]);
+  expect(stderr).toMatch(/\nTo restore revision 1, run: skein stack rollback --to 1 shop\n$/);
+  expect((await run("stack ls")).stdout).toMatch(/^NAME +SERVICES +STATUS\nshop +3 +revision 2 failed\n$/);
+});
+
+test("lists a service that has left the file, with the revision that deployed it", async () => {
+  await deploy(1);
+  const services = { api: { image: "api:2" }, db: { image: "db:1", profiles: ["data"] } };
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+  for (const _ of ["changed", "unchanged"])
+    expect(readTable((await run("stack deploy --resolve-image=never shop")).stdout)).toEqual([
+      "shop_api|1/1|2|running",
+      "shop_db|1/1|1|inactive profile",
+      "shop_web|1/1|1|not in the file",
+    ]);
+});
+
+test("pauses at a canary, and prints an abort that restores the whole stack", async () => {
+  const deployCanary = (version: number) => {
+    const [api, web] = [{ image: `api:${version}` }, { image: `web:${version}`, "x-skein": { canary: 1 } }];
+    const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"] } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+    return run("stack deploy --resolve-image=never shop");
+  };
+  await deployCanary(1);
+  const { exitCode, stdout } = await deployCanary(2);
+  expect([exitCode, readTable(stdout)]).toEqual([
+    0,
+    ["shop_api|1/1|2|running", "shop_web|2/1|1, 2|awaiting promotion", "shop_worker|1/1|1|not deployed"],
+  ]);
+  expect((await run(/To abort, run: +skein (.*)/.exec(stdout)?.[1] ?? "")).exitCode).toBe(0);
+  expect(["api", "web", "worker"].map(getImage)).toEqual(["api:1", "web:1", "worker:1"]);
+});
+
+test("does not count the old tasks of an update as missing", async () => {
+  await deploy(1);
+  const { outcome } = await startStuckDeploy(2, "--timeout=2s");
+  cluster.play("wait 2000");
+  const { stdout, stderr } = await outcome;
+  expect(stderr).toMatch(/timed out after 2s: 0\/1 updated\nshop_api: 0 of 1 updated\n/);
+  expect(stdout).not.toContain("0/1 running");
 });
 
 test("fails the revision when --timeout expires", async () => {
   const { outcome } = await startStuckDeploy(1, "--timeout=2s --atomic");
   cluster.play("wait 2000");
-  const stderr = expect.stringMatching(/has no successful revision.*timed out after 2s.*shop_web: not created\n$/s);
+  const stderr = expect.stringMatching(/timed out after 2s.*has no successful revision.*shop_web .* not created\n$/s);
   expect(await outcome).toMatchObject({ exitCode: 1, stderr });
 });
 
@@ -131,7 +183,7 @@ test("waits for the rollback of a failed --atomic deploy, and exits with code 1"
   cluster.runTasks();
   expect(await outcome).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/was rolled back to revision 1\n$/),
+    stderr: expect.stringMatching(/failed: .*\nRolling back .*was rolled back to revision 1\nSERVICE .*running\n$/s),
   });
   expect(getImages()).toBe("api:1,web:1");
   expect(await readHistory()).toEqual(["3/rollback to 1/succeeded", "2/deploy/failed", "1/deploy/succeeded"]);

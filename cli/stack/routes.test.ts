@@ -55,11 +55,12 @@ beforeEach(() => writeFileSync(join(directory, "users.txt"), `ann:$6$salt$${"a".
 test("deploys a stack with routes and prints their URLs", async () => {
   const { stdout, stderr } = await deploy(createFile("one"));
   expect(stderr).toBe("");
-  expect(stdout.match(/^Route .*/gm)).toEqual([
-    "Route https://shop.test -> shop_web",
-    "Route https://*.shop.test -> shop_web",
-    "Route http://admin.test/ui -> shop_web",
-  ]);
+  expect(
+    /^shop_web +\d.*/m
+      .exec(stdout)?.[0]
+      .match(/http[^ ,]+/g)
+      ?.sort(),
+  ).toEqual(["http://admin.test/ui", "https://*.shop.test", "https://shop.test"]);
   expect(getLabels()).toMatchObject({
     "skein.http.host": "shop.test,*.shop.test",
     "skein.http.auth": "secret:shop_users",

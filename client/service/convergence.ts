@@ -1,4 +1,5 @@
 import type { Node, Service, Task } from "../../model/api/responses.ts";
+import type { RolloutStatus, ServiceWithRollout } from "../../model/api/rollout-responses.ts";
 import { compareNatural } from "../text/strings.ts";
 
 /**
@@ -41,7 +42,8 @@ export interface Convergence {
   /** The number of tasks that are running or, for a job, complete. */
   readonly running: number;
   readonly desired: number;
-  readonly targetState: "running" | "complete";
+  /** `updated` during a rolling update, whose counts omit the tasks that it has not replaced yet. */
+  readonly targetState: "running" | "updated" | "complete";
   readonly slots: readonly ReplicaStatus[];
   readonly status: ConvergenceStatus;
   /** The status message of the rolling update in progress, or the replica to which the counts are limited. */
@@ -53,6 +55,12 @@ export interface Convergence {
    * limits, which are configured in the service's labels.
    */
   readonly hasOwnTimeout?: true;
+  /** Absent if the managers run 0.3, or if the command waits only for restored data. */
+  readonly rollout?: RolloutStatus;
+  /** Set while the replicas wait for a release command or for canary tasks. */
+  readonly isHeld?: true;
+  /** The task of a release command that has not succeeded, or whose update still waits for another release command. */
+  readonly releaseTaskId?: string;
 }
 
 const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
@@ -102,7 +110,7 @@ export function getPreviousUpdateStartTime({ UpdateStatus }: Service): string | 
 /** Computes a service's convergence progress. This is a pure function of the API responses. */
 export function computeConvergence(input: {
   readonly target: WaitTarget;
-  readonly service: Service;
+  readonly service: ServiceWithRollout;
   readonly tasks: readonly Task[];
   readonly nodes: readonly Node[];
 }): Convergence {
@@ -124,18 +132,28 @@ export function computeConvergence(input: {
   const { slots, running, desired } = summarizeReplicas(service, tasks, nodes, target);
   if (isStopped(service)) return computeStopProgress(service, input.tasks, nodes);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
+  const rollout = target.restoredSlot === undefined ? input.service.RolloutStatus : undefined;
   const isOneOfSeveral = Boolean(target.restoredSlot) && (service.Spec.Mode?.Replicated?.Replicas ?? 0) > 1;
   return {
     name: service.Spec.Name,
     running,
     desired,
-    targetState: isJob(service) ? "complete" : "running",
+    targetState: isJob(service) ? "complete" : isReplacingTasks(service) ? "updated" : "running",
     slots,
-    status: evaluateStatus(service, slots, { running, desired, isRollback: target.isRollback === true }),
+    status:
+      evaluateUpdate(service, target) ??
+      (rollout === undefined ? evaluateSlots(service, slots, running >= desired) : toStatus(rollout)),
+    ...(rollout && { rollout }),
     note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service),
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
     ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
+    ...(phase !== undefined && { isHeld: true }),
+    ...(phase?.startsWith("canary_") !== true && getReleaseTask(service)),
   };
+}
+
+function isReplacingTasks({ UpdateStatus: status }: Service): boolean {
+  return status !== undefined && status.Phase === undefined && !status.State.endsWith("completed");
 }
 
 function summarizeReplicas(
@@ -268,7 +286,12 @@ function findCrash(tasks: readonly Task[]): Pick<ReplicaStatus, "crash"> {
 }
 
 function isReady({ DesiredState, Status }: Task): boolean {
-  return DesiredState === "running" && Status.State === "running" && Status.RoutePorts === undefined;
+  return (
+    DesiredState === "running" &&
+    Status.State === "running" &&
+    Status.RoutePorts === undefined &&
+    Status.Checks?.Ready?.Passing !== false
+  );
 }
 
 function isActive(task: Task): boolean {
@@ -300,43 +323,48 @@ function countTasks(service: Service, tasks: readonly Task[], slots: readonly Re
   return { running, desired: mode.Replicated?.Replicas ?? 1 };
 }
 
-function evaluateStatus(
-  service: Service,
-  slots: readonly ReplicaStatus[],
-  counts: { readonly running: number; readonly desired: number; readonly isRollback: boolean },
-): ConvergenceStatus {
+/** Returns undefined if the state of the replicas decides. */
+function evaluateUpdate(service: Service, { isRollback }: WaitTarget): ConvergenceStatus | undefined {
   const status = service.UpdateStatus;
   const message = status?.Message ?? "";
   switch (status?.State) {
     case "paused":
       if (status.Phase === "canary_ready") return { kind: "held" };
-      return { kind: "failed", reason: `update paused: ${message}`, ...getFailedReleaseTask(service) };
+      return { kind: "failed", reason: `update paused: ${message}`, ...getReleaseTask(service) };
     case "rollback_paused":
       return { kind: "failed", reason: `rollback paused: ${message}` };
     case "rollback_completed":
-      if (!counts.isRollback)
+      if (isRollback !== true)
         return {
           kind: "failed",
           reason: `the update failed and was rolled back: ${message}`,
-          ...getFailedReleaseTask(service),
+          ...getReleaseTask(service),
         };
-      break;
+      return undefined;
     case "updating":
     case "rollback_started":
       return { kind: "working" };
     default:
-      break;
+      return undefined;
   }
+}
+
+function toStatus({ State, Message = "" }: RolloutStatus): ConvergenceStatus {
+  if (State === "failed") return { kind: "failed", reason: Message };
+  return { kind: State === "converged" || State === "monitoring" ? "settled" : "working" };
+}
+
+function evaluateSlots(service: Service, slots: readonly ReplicaStatus[], isComplete: boolean): ConvergenceStatus {
   const failedSlot = slots.find((slot) => slot.hasFailedPermanently);
   if (failedSlot?.state === "pending")
     return { kind: "failed", reason: `task ${failedSlot.name} cannot start: ${failedSlot.error}` };
   if (failedSlot !== undefined)
     return { kind: "failed", reason: `task ${failedSlot.name} failed: ${failedSlot.error || failedSlot.state}` };
   if (isScheduled(service)) return { kind: "settled" };
-  return { kind: counts.running >= counts.desired ? "settled" : "working" };
+  return { kind: isComplete ? "settled" : "working" };
 }
 
-function getFailedReleaseTask({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
+function getReleaseTask({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
   const { ReleaseTaskID: releaseTaskId, Phase } = UpdateStatus ?? {};
   // Omit the release task if its node is down, because the task's log cannot be read.
   return releaseTaskId === undefined || Phase === "release_unknown" ? {} : { releaseTaskId };
@@ -349,5 +377,6 @@ function isScheduled({ Spec }: Service): boolean {
 
 function getUpdateMessage(service: Service): string {
   const { State: state, Message: message } = service.UpdateStatus ?? {};
-  return state === "updating" || state === "rollback_started" ? (message ?? state) : "";
+  const isUpdating = state === "updating" || state === "rollback_started";
+  return isUpdating && message !== "update in progress" ? (message ?? state) : "";
 }

@@ -23,3 +23,11 @@ test("logs each restart attempt only once", () => {
     "web.1: restarting in 2m, attempt 2: boom",
   ]);
 });
+
+test("prints the outage of a node once, although its duration grows", () => {
+  const toView = (duration: string) => {
+    const slots = [{ name: "db.1", error: `node has been down for ${duration}; task state is unknown` }];
+    return { name: "db", running: 0, desired: 1, targetState: "running", note: "", slots };
+  };
+  expect(formatProgressChanges([toView("59s")], [toView("1m1s")])).toEqual([]);
+});

@@ -32,6 +32,7 @@ export function renderProgress(
 export function formatProgressChanges(
   before: readonly Convergence[],
   after: readonly Convergence[],
+  format: (view: Convergence) => string | undefined = formatServiceLine,
 ): readonly string[] {
   const byName = new Map(before.map((view) => [view.name, view]));
   return after.flatMap((view) => {
@@ -44,9 +45,9 @@ export function formatProgressChanges(
     const slotsWithNewPullProgress = view.slots.filter(
       ({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name),
     );
-    const serviceLine = formatServiceLine(view);
+    const serviceLine = format(view);
     return [
-      ...(previousView !== undefined && formatServiceLine(previousView) === serviceLine ? [] : [serviceLine]),
+      ...(serviceLine === undefined || (previousView && format(previousView)) === serviceLine ? [] : [serviceLine]),
       ...errors.filter((line) => line !== undefined),
       ...slotsWithNewPullProgress
         .slice(0, maxVisibleSlots)
@@ -63,7 +64,7 @@ export function describeUnconvergedService(view: Convergence): string {
   );
 }
 
-function formatServiceLine(view: Convergence): string {
+export function formatServiceLine(view: Convergence): string {
   const note = view.note === "" ? "" : ` (${view.note})`;
   return escapeLine(`${view.name}: ${view.running}/${view.desired} ${view.targetState}${note}`);
 }
@@ -75,12 +76,12 @@ function formatSlotLine(slot: ReplicaStatus): string {
 }
 
 /**
- * Strips the countdown from a status line. Otherwise, "restarting in 10s, attempt 2: …" and "restarting in 9s, attempt
+ * Strips a countdown, or the duration of an outage, from a status line. Otherwise, "restarting in 10s, attempt 2: …" and "restarting in 9s, attempt
  * 2: …" would be printed as separate changes. The text must be parsed because the API has no separate field for the
  * countdown.
  */
 function withoutCountdown(line: string | undefined): string | undefined {
-  return line?.replace(/ (?:\d+[dhms])+,/, ",");
+  return line?.replace(/ (?:\d+[dhms])+(?=[,;])/, "");
 }
 
 function formatSlotError(slot: ReplicaStatus): string | undefined {

@@ -2,14 +2,10 @@ import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 
-export function formatRouteUrl(url: string, service: string): string {
-  return `Route ${url} -> ${service}`;
-}
-
 /** Returns a line for each URL of a service. Sends no request for a service without route labels. */
 export async function fetchServiceUrls(api: Api, id: string, labels: object): Promise<readonly string[]> {
   if (!Object.keys(labels).some((label) => label.startsWith("skein.http."))) return [];
   const filters = encodeFilters([], { service: [id] });
   const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters });
-  return routes.flatMap(({ URLs, ServiceName }) => URLs.map((url) => formatRouteUrl(url, ServiceName)));
+  return routes.flatMap(({ URLs, ServiceName }) => URLs.map((url) => `Route ${url} -> ${ServiceName}`));
 }

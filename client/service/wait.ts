@@ -1,12 +1,14 @@
-import type { Node, Service, Task } from "../../model/api/responses.ts";
+import { omit } from "../../base/collections.ts";
+import type { Node, Task } from "../../model/api/responses.ts";
+import type { ServiceWithRollout } from "../../model/api/rollout-responses.ts";
 import { UnavailableError } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
+import { CrashLoopDetector } from "./compat/crash-loop.ts";
 import { type Convergence, computeConvergence, isStopped, type WaitTarget } from "./convergence.ts";
-import { CrashLoopDetector } from "./crash-loop.ts";
 import { FailureReporter } from "./failure-reporter.ts";
 import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
@@ -28,8 +30,6 @@ export interface ServiceWaitOptions {
    * stack's services are monitored at the end of the deploy.
    */
   readonly skipsMonitor?: boolean;
-  /** Further services that are starting. They are not awaited, but a crashing service may be waiting for them. */
-  readonly peers?: readonly WaitTarget[];
   /** Replaces the default hint if the command has further steps, which an interruption cancels. */
   readonly interruptHint?: string;
 }
@@ -71,29 +71,27 @@ function watchServices(
   const { terminal } = context;
   const timeoutMs = getTimeoutMs(options);
   const statusTimesById = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
-  const polledTargets = [...targets, ...(options.peers ?? [])];
   let crashLoops = new CrashLoopDetector();
-  let fetchViews = createPoller(context, polledTargets, timeoutMs);
+  let fetchViews = createPoller(context, targets, timeoutMs);
   let last: PollResult = { views: [], states: [] };
   const poll = async (timer: WaitTimer): Promise<Progress<PollResult>> => {
-    const polledViews = await fetchViews();
-    if (polledViews instanceof UnavailableError) {
+    const views = await fetchViews();
+    if (views instanceof UnavailableError) {
       // The state of the services is unknown during the outage, so reset their timers. Also start a new progress
       // display below the outage warning.
       for (const clock of statusTimesById.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
       crashLoops = new CrashLoopDetector();
-      last = { ...last, outage: polledViews };
+      last = { ...last, outage: views };
       return { hasPrinted: true };
     }
     const now = context.now();
-    const views = polledViews.slice(0, targets.length);
     // An explicit timeout means that the user is prepared to wait for that long.
-    const crashingNames = options.timeout === undefined ? crashLoops.update(polledViews, now) : [];
+    const crashingNames = options.timeout === undefined ? listCrashLoops(views, crashLoops, now) : [];
     const states = views.map((view, index) =>
       crashingNames.includes(view.name)
         ? "crashing"
         : classifyProgress(
-            options.skipsMonitor === true ? { ...view, monitorMs: 0 } : view,
+            options.skipsMonitor === true ? { ...omit(view, ["rollout"]), monitorMs: 0 } : view,
             statusTimesById.get(targets[index]?.id ?? ""),
             now,
           ),
@@ -107,7 +105,7 @@ function watchServices(
       timer.getElapsedMs() > timeoutMs / 2
     ) {
       timer.restart();
-      fetchViews = createPoller(context, polledTargets, timeoutMs);
+      fetchViews = createPoller(context, targets, timeoutMs);
     }
     const isDone =
       states.includes("failed") || states.includes("crashing") || states.every((state) => state === "converged");
@@ -125,6 +123,13 @@ function watchServices(
       options.interruptHint ??
       "The operation continues in the background. To check its progress, run: skein service ls",
   });
+}
+
+function listCrashLoops(views: readonly Convergence[], detector: CrashLoopDetector, now: number): readonly string[] {
+  if (views.every(({ rollout }) => rollout === undefined)) return detector.update(views, now);
+  return views
+    .filter(({ rollout, status }) => rollout?.State === "crash-loop" && status.kind === "working")
+    .map(({ name }) => name);
 }
 
 /** The most recent poll result. */
@@ -154,7 +159,8 @@ function classifyProgress(
   statusTimes.settledAt = kind === "settled" ? statusTimes.settledAt || now : 0;
   statusTimes.failedAt = kind === "failed" ? statusTimes.failedAt || now : 0;
   if (kind === "held") return "converged";
-  if (kind === "settled" && now - statusTimes.settledAt >= view.monitorMs) return "converged";
+  if (kind === "settled" && now - statusTimes.settledAt >= view.monitorMs && view.rollout?.State !== "monitoring")
+    return "converged";
   return kind === "failed" && now - statusTimes.failedAt >= failureGraceMs ? "failed" : "working";
 }
 
@@ -177,9 +183,9 @@ export function createPoller(
   const deadline = timeoutMs > 0 && deadlineMs < maxTimerMs ? AbortSignal.timeout(deadlineMs) : undefined;
   const pollSignal = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);
   const fetchViews = async (): Promise<readonly Convergence[]> => {
-    const services = await api.poll<readonly Service[]>(
+    const services = await api.poll<readonly ServiceWithRollout[]>(
       "/services",
-      { filters: encodeFilters([], { id: ids }) },
+      { filters: encodeFilters([], { id: ids }), rollout: "true" },
       pollSignal,
     );
     const listTasks = async (service: readonly string[], more: Record<string, string[]>): Promise<readonly Task[]> =>
@@ -238,23 +244,22 @@ export function printTaskWarnings({ terminal }: ClientContext, views: readonly C
   }
 }
 
-export function reportConverged(
-  { terminal }: ClientContext,
-  views: readonly { readonly name: string; readonly status: { readonly kind: string } }[],
-  isQuiet: boolean,
-): number {
-  const namesAwaitingPromotion = views
-    .filter(({ status }) => status.kind === "held")
-    .map(({ name }) => escapeLine(name));
-  for (const name of namesAwaitingPromotion) {
-    terminal.print(
-      `The update of ${name} is paused at the canary stage, and the old tasks keep running.\n` +
-        `  To continue, run: skein service promote ${name}\n  To abort, run:    skein service rollback ${name}\n`,
-    );
-  }
-  if (!isQuiet && namesAwaitingPromotion.length === 0)
+function reportConverged({ terminal }: ClientContext, views: readonly Convergence[], isQuiet: boolean): number {
+  const held = views.filter(({ status }) => status.kind === "held").map(({ name }) => name);
+  for (const name of held) terminal.print(describePromotion([name], `skein service rollback ${name}`));
+  if (!isQuiet && held.length === 0)
     terminal.print(views.length === 1 ? "Service converged\n" : `All ${views.length} services converged\n`);
   return 0;
+}
+
+export function describePromotion(names: readonly string[], abortCommand: string): string {
+  return [
+    `The update of ${names.join(", ")} is paused at the canary stage, and the old tasks keep running.`,
+    `  To continue, run: skein service promote ${names.join(" ")}`,
+    `  To abort, run:    ${abortCommand}`,
+  ]
+    .map((line) => `${escapeLine(line)}\n`)
+    .join("");
 }
 
 async function reportFailure(context: ClientContext, view: Convergence, failures: FailureReporter): Promise<number> {

@@ -1,4 +1,3 @@
-import { formatStackUrls } from "../compose/convert/route-urls.ts";
 import type { ClientContext } from "../context.ts";
 import { followRevision } from "./follow.ts";
 import { prepareDeployment } from "./prepare.ts";
@@ -10,15 +9,9 @@ import { submitDeployment } from "./submit.ts";
  * dashboard runs this in the browser, so it must not depend on the file system or processes.
  */
 export async function deployStack(context: ClientContext, request: StackRequest): Promise<number> {
-  const { stack, compose, options } = request;
+  const { stack, disabled, options } = request;
   const deployment = await prepareDeployment(context, request);
   const response = await submitDeployment(context, deployment);
   request.onAccepted?.();
-  const exitCode = await followRevision(
-    context,
-    { stack, options, isNewStack: deployment.existing.length === 0 },
-    response,
-  );
-  if (exitCode === 0) for (const line of formatStackUrls(stack, compose)) context.terminal.printLine(line);
-  return exitCode;
+  return followRevision(context, { stack, options, disabled, isNewStack: deployment.existing.length === 0 }, response);
 }

@@ -1,8 +1,7 @@
-import type { StackFailure, StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
+import type { StackFailure, StackRevisionDetails } from "../../model/stack/api.ts";
 import type { ClientContext } from "../context.ts";
 import { describeUnconvergedService } from "../service/progress.ts";
 import { printReleaseLog } from "../service/release-log.ts";
-import type { Terminal } from "../terminal.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { RevisionWatcher } from "./watcher.ts";
 
@@ -44,20 +43,4 @@ function getHint({ Service, Cause }: StackFailure): string {
 export function describePending({ Services }: StackRevisionDetails): string {
   const pending = Services.filter(({ State, Effect }) => State === "pending" && Effect !== "keep");
   return escapeLine(pending.map(({ Name }) => Name).join(", "));
-}
-
-export function printServiceRevisions(terminal: Terminal, revision: StackRevisionDetails): void {
-  const pending = describePending(revision);
-  if (pending !== "") terminal.warn(`services not deployed: ${pending}\n`);
-  terminal.warn("The services now run:\n");
-  for (const service of revision.Services) terminal.warn(`  ${escapeLine(service.Name)}: ${describeRuns(service)}\n`);
-}
-
-function describeRuns({ ID, Effect, Runs }: StackServiceStatus): string {
-  if (ID === undefined) return Effect === "create" ? "not created" : "removed";
-  return (
-    Runs.map((number) => (number === 0 ? "a version that is not in the history" : `revision ${number}`)).join(
-      " and ",
-    ) || "no tasks"
-  );
 }

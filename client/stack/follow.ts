@@ -1,17 +1,21 @@
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
-import { getTimeoutMs, printTaskWarnings, reportConverged, reportKeptImages } from "../service/wait.ts";
-import { describePending, printFailureCause, printServiceRevisions } from "./failure-report.ts";
+import { describePromotion, getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
+import { describePending, printFailureCause } from "./failure-report.ts";
 import type { RevisionOptions } from "./request.ts";
+import { formatResultTable } from "./result-table.ts";
 import { listRevisions } from "./revisions.ts";
 import { checkRouteAuth } from "./route-auth.ts";
+import { printWarnings } from "./warnings.ts";
 import { RevisionWatcher } from "./watcher.ts";
 
 interface Subject {
   readonly stack: string;
   readonly options: RevisionOptions;
   readonly isNewStack?: boolean;
+  /** The keys of the file's services whose profiles are not enabled. */
+  readonly disabled?: readonly string[];
 }
 
 /** Reports a deploy or rollback that the managers have accepted, until it has a result. Returns the exit code. */
@@ -25,6 +29,7 @@ export async function followRevision(
   const { Revision, RollbackTo, Supersedes, Changes, Unchanged } = response;
   // The command fails in this case, so it must not print a success message.
   const keepsImage = Changes.some(({ KeptImage }) => KeptImage !== undefined);
+  let revision: StackRevisionDetails | undefined;
   if (Revision === undefined) {
     printChanges(terminal, Changes);
     if (Unchanged && !keepsImage) terminal.printLine(`Stack ${stack} is unchanged`);
@@ -39,21 +44,57 @@ export async function followRevision(
     const watcher = new RevisionWatcher(context, stack, Revision, options);
     const undo =
       RollbackTo === undefined ? `skein stack ${isNewStack === true ? "rm" : "rollback"} ${stack}` : undefined;
-    const revision = await watchUntilInterrupted(context, stack, watcher, { undoCommand: undo });
-    const quiet = options.quiet === true || keepsImage;
-    if (!(await reportResult(context, { stack, options: { ...options, quiet } }, watcher, revision))) return 1;
+    revision = await watchUntilInterrupted(context, stack, watcher, { undoCommand: undo });
+    if (hasFailed(revision)) return reportFailure(context, subject, watcher, revision);
+    printWarnings(terminal, revision.Warnings);
+    printTaskWarnings(context, watcher.views);
   }
   const services = Changes.filter(({ Kind }) => Kind === "service");
-  const exitCode = reportKeptImages(
-    context,
-    services.map(({ Name, KeptImage }) => ({ id: Name, keptImage: KeptImage })),
+  const names = services.map(({ Name }) => Name);
+  const exitCode =
+    reportKeptImages(
+      context,
+      services.map(({ Name, KeptImage }) => ({ id: Name, keptImage: KeptImage })),
+    ) || (options.detach === true ? 0 : await checkRouteAuth(context, subject, names));
+  // The services that a request leaves alone have a remark.
+  const requested = services.filter(({ Effect, Details }) => Effect === "keep" && Details.length === 0);
+  terminal.print(
+    await formatResult(
+      context,
+      subject,
+      revision,
+      requested.map(({ Name }) => Name),
+    ),
   );
-  if (exitCode !== 0 || options.detach === true) return exitCode;
-  return checkRouteAuth(
-    context,
-    subject,
-    services.map(({ Name }) => Name),
-  );
+  if (revision?.State === "deploying" && options.quiet !== true) terminal.print(describeContinuation(stack, revision));
+  const held = revision?.State === "paused" ? revision.Services.filter(({ State }) => State === "held") : [];
+  if (held.length > 0)
+    terminal.print(
+      describePromotion(
+        held.map(({ Name }) => Name),
+        `skein stack rollback ${stack}`,
+      ),
+    );
+  return exitCode;
+}
+
+function hasFailed({ State }: StackRevisionDetails): boolean {
+  return State !== "deploying" && State !== "paused" && State !== "succeeded";
+}
+
+/** `requested` names the services of a request that has created no revision. */
+function formatResult(
+  { api }: ClientContext,
+  { stack, disabled = [] }: Subject,
+  revision: StackRevisionDetails | undefined,
+  requested: readonly string[] = [],
+): Promise<string> {
+  const describeOther = (name: string): string => {
+    if (revision?.Kind === "rollback") return `not in revision ${revision.RollbackTo}`;
+    return disabled.some((key) => name === `${stack}_${key}`) ? "inactive profile" : "not in the file";
+  };
+  const deployed = revision?.Services.map(({ Name }) => Name) ?? requested;
+  return formatResultTable(api, { stack, revision, deployed, describeOther });
 }
 
 function printChanges(terminal: ClientContext["terminal"], changes: StackDeployResponse["Changes"]): void {
@@ -90,55 +131,41 @@ function describeContinuation(stack: string, revision: StackRevisionDetails | un
   );
 }
 
-/** Returns false if the revision has ended without success. */
-async function reportResult(
+/** Follows the automatic rollback, if there is one, so that the table shows its result. Returns the exit code. */
+async function reportFailure(
   context: ClientContext,
   subject: Subject,
   watcher: RevisionWatcher,
   revision: StackRevisionDetails,
-): Promise<boolean> {
-  const { stack, options } = subject;
-  if (revision.State === "deploying") {
-    if (options.quiet !== true) context.terminal.print(describeContinuation(stack, revision));
-    return true;
-  }
-  if (revision.State !== "succeeded" && revision.State !== "paused") {
-    await reportFailure(context, subject, watcher, revision);
-    return false;
-  }
-  printTaskWarnings(context, watcher.views);
-  const views = revision.Services.map(({ Name, State }) => ({ name: Name, status: { kind: State } }));
-  reportConverged(context, views, options.quiet === true || options.detach === true);
-  return true;
-}
-
-async function reportFailure(
-  context: ClientContext,
-  { stack, options }: Subject,
-  watcher: RevisionWatcher,
-  revision: StackRevisionDetails,
-): Promise<void> {
+): Promise<number> {
   const { api, terminal } = context;
+  const { stack, options } = subject;
+  const { RolledBackBy, State, Kind, Warnings } = revision;
   await printFailureCause(context, stack, watcher, revision);
-  if (revision.RolledBackBy !== undefined) {
-    terminal.warn(`Rolling back stack ${stack}, because --atomic is set\n`);
-    const rollbackWatcher = new RevisionWatcher(context, stack, revision.RolledBackBy, options);
+  if (RolledBackBy !== undefined)
+    terminal.warn(`Rolling back stack ${stack} with revision ${RolledBackBy}, because --atomic is set\n`);
+  printWarnings(terminal, Warnings);
+  if (RolledBackBy !== undefined) {
+    const rollbackWatcher = new RevisionWatcher(context, stack, RolledBackBy, options);
     // --timeout limits only the watching, because a rollback that times out would leave a mixed stack.
     const limitMs = options.timeout ? getTimeoutMs(options) : undefined;
     const rollback = await watchUntilInterrupted(context, stack, rollbackWatcher, { limitMs });
+    if (hasFailed(rollback)) return reportFailure(context, subject, rollbackWatcher, rollback);
+    printWarnings(terminal, rollback.Warnings);
     if (rollback.State === "succeeded")
       terminal.warn(`Stack ${stack} was rolled back to revision ${rollback.RollbackTo}\n`);
-    else if (rollback.State === "deploying") terminal.warn(describeContinuation(stack, rollback));
-    else await reportResult(context, { stack, options }, rollbackWatcher, rollback);
-    return;
+    terminal.warn(await formatResult(context, subject, rollback));
+    if (rollback.State !== "succeeded") terminal.warn(describeContinuation(stack, rollback));
+    return 1;
   }
-  printServiceRevisions(terminal, revision);
-  if (revision.State !== "failed") return;
-  if (revision.Kind === "rollback") {
+  terminal.warn(await formatResult(context, subject, revision));
+  if (State !== "failed") return 1;
+  if (Kind === "rollback") {
     terminal.warn("Fix the cause and roll back again, or deploy a file with a working version of each service.\n");
-    return;
+    return 1;
   }
   const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
   if (target !== undefined)
     terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback --to ${target.Number} ${stack}\n`);
+  return 1;
 }

@@ -4,12 +4,13 @@ import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import type { Convergence } from "../service/convergence.ts";
 import { FailureReporter } from "../service/failure-reporter.ts";
-import { formatProgressChanges, renderProgress } from "../service/progress.ts";
+import { formatProgressChanges, formatServiceLine, renderProgress } from "../service/progress.ts";
+import { printReleaseOutput } from "../service/release-log.ts";
 import { createPoller, getTimeoutMs } from "../service/wait.ts";
+import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
 import type { RevisionOptions } from "./request.ts";
 import { getStackPath } from "./revisions.ts";
-import { printWarnings } from "./warnings.ts";
 
 const maxPollMs = 30_000;
 /** Managers delay their responses during a leader election. */
@@ -80,23 +81,32 @@ export class RevisionWatcher {
     const { width, height } = this.#context.terminal;
     const revision = await this.#fetchRevision(timeoutMs);
     this.#revision = revision;
-    const hasPrintedSteps = this.#printSteps(revision);
-    if (this.#options.detach === true) return { done: { result: revision } };
+    if (this.#options.detach === true) {
+      this.#printSteps(revision);
+      return { done: { result: revision } };
+    }
     const before = this.views;
     // The tasks of a replaced revision would show the progress of its successor.
     if ((revision.SupersededBy ?? revision.RolledBackBy) === undefined) await this.#pollTasks(revision, timeoutMs);
     const { views } = this;
+    const hasPrintedRelease = await this.#printReleaseOutput(before);
+    // The progress of the earlier services is the reason for the new steps, so it comes first.
+    this.#printProgress(before, views.slice(0, before.length));
+    const hasPrintedSteps = this.#printSteps(revision) || hasPrintedRelease;
+    this.#printProgress([], views.slice(before.length));
     const hasStarted = revision.Services.some(({ State }) => State === "updating" || State === "monitoring");
     // One sentence per line, because a terminal would truncate a command at the end of a long line.
     const waiting =
-      revision.WaitingFor === undefined || hasStarted ? [] : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
+      revision.WaitingFor === undefined || hasStarted || revision.State !== "deploying"
+        ? []
+        : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
     const updating = revision.Services.filter(({ State }) => State === "updating");
     return {
       minDelayMs: Math.min(maxDelayMs, delayPerServiceMs * updating.length),
       hasPrinted: (await this.failures.printFirst(views)) || hasPrintedSteps,
       done: revision.State === "deploying" ? undefined : { result: revision },
       lines: [...renderProgress(views, { width: width - 1, height: height - 2 }), ...waiting],
-      plainLines: [...formatProgressChanges(before, views), ...waiting],
+      plainLines: waiting,
     };
   }
 
@@ -116,18 +126,36 @@ export class RevisionWatcher {
   }
 
   /** Returns whether it printed anything. */
-  #printSteps({ Services, Steps, Removed, Warnings }: StackRevisionDetails): boolean {
+  #printSteps({ Services, Steps, Removed }: StackRevisionDetails): boolean {
     const { terminal } = this.#context;
     const lines = [
       ...Steps.flatMap((step) => describeStep(step, Services)),
       ...Removed.map(({ Kind, Name }) => `Removing ${Kind} ${Name}`),
     ];
     const steps = [...new Set(lines)].filter((line) => !this.#printed.has(line));
-    const warnings = Warnings.filter((warning) => !this.#printed.has(warning));
     for (const line of steps) terminal.printLine(line);
-    printWarnings(terminal, warnings);
-    for (const line of [...steps, ...warnings]) this.#printed.add(line);
-    return steps.length + warnings.length > 0;
+    for (const line of steps) this.#printed.add(line);
+    return steps.length > 0;
+  }
+
+  /** A terminal shows the progress in place instead. */
+  #printProgress(before: readonly Convergence[], after: readonly Convergence[]): void {
+    const { terminal } = this.#context;
+    if (terminal.isInteractive || this.#options.quiet === true) return;
+    const format = (view: Convergence): string | undefined =>
+      formatLogLine(view, this.#revision?.Services.find(({ Name }) => Name === view.name)?.Effect);
+    for (const line of formatProgressChanges(before, after, format)) terminal.printLine(line);
+  }
+
+  /** Returns whether a release command has ended since the previous poll. */
+  async #printReleaseOutput(before: readonly Convergence[]): Promise<boolean> {
+    if (this.#options.quiet === true) return false;
+    const ended = before.filter(
+      ({ name, releaseTaskId }) =>
+        releaseTaskId !== undefined && this.#views.get(name)?.releaseTaskId !== releaseTaskId,
+    );
+    for (const { name, releaseTaskId = "" } of ended) await printReleaseOutput(this.#context, name, releaseTaskId);
+    return ended.length > 0;
   }
 
   async #pollTasks({ Services, State: revisionState }: StackRevisionDetails, timeoutMs: number): Promise<void> {
@@ -146,6 +174,17 @@ export class RevisionWatcher {
       for (const { Name, State } of batch) this.#polledStates.set(Name, State);
     } while (revisionState !== "deploying");
   }
+}
+
+/** A log needs one line for each event. The step has already announced an update that has replaced no task yet. */
+function formatLogLine(view: Convergence, effect: StackServiceStatus["Effect"] | undefined): string | undefined {
+  const { name, note, running, status } = view;
+  if (view.isHeld === true)
+    return note === "" || note === "preparing the release command" ? undefined : escapeLine(`${name}: ${note}`);
+  if ((running === 0 && effect === "restart") || status.kind === "failed") return undefined;
+  // An update that completes must not repeat its last count with another word.
+  const targetState = view.targetState === "running" && effect === "restart" ? "updated" : view.targetState;
+  return formatServiceLine({ ...view, targetState, note: note.startsWith("rollback to stack revision") ? "" : note });
 }
 
 function describeStep(

@@ -144,6 +144,8 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly Failure?: StackFailure;
   /** In the order of the deploy. */
   readonly Services: readonly StackServiceStatus[];
+  /** The stack's services that the revision does not deploy. Absent before 0.4. */
+  readonly OtherServices?: readonly Pick<StackServiceStatus, "Name" | "Runs">[];
   /** The steps that the revision has taken so far. See `DeployStep`. */
   readonly Steps: readonly { readonly Kind: "write" | "reserve" | "stop" | "remove"; readonly Name: string }[];
   /** The networks, secrets and configs that were removed when the revision ended. */
@@ -176,6 +178,6 @@ export interface StackServiceStatus {
   /** `pending`: the revision has not reached the service. `held`: its canary tasks are waiting for promotion. */
   readonly State: "pending" | "updating" | "monitoring" | "held" | "converged" | "failed";
   readonly Message?: string;
-  /** The stack revisions that the service runs now: several during an update, and 0 for a spec from no kept revision. */
+  /** The stack revisions that the service runs now: none if its tasks have failed, several during an update, and 0 for a spec from no kept revision. */
   readonly Runs: readonly number[];
 }

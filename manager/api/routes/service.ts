@@ -9,6 +9,7 @@ import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { features } from "../../features/registry.ts";
+import { describeRollouts } from "../../plan/rollout/status.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { respondCreated } from "../command-route.ts";
@@ -39,9 +40,11 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
   const withStatus = minor >= 41 && parseStrictBoolean(query, "status");
   const view = manager.view();
   const services = listVisibleServices(view).filter((service) => matches(service, filters));
-  return jsonList(services, (service) =>
-    inspectService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
-  );
+  const rollouts = parseStrictBoolean(query, "rollout") ? describeRollouts(view, services, manager.now()) : undefined;
+  return jsonList(services, (service) => ({
+    ...inspectService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
+    ...(rollouts && { RolloutStatus: rollouts.get(service.id) }),
+  }));
 }
 
 function inspectService(service: Service, options: ServiceOptions): answer.Service {

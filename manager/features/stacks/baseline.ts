@@ -7,8 +7,8 @@ import { isHeld } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
+import { evaluateHealth, evaluateReplicas } from "../../plan/rollout/health.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { evaluateHealth, evaluateReplicas } from "./health.ts";
 import {
   type Deploy,
   findFallback,

@@ -8,8 +8,9 @@ import { type ConfiguredService, isJob } from "../../../model/service/service.ts
 import type { StackFailure } from "../../../model/stack/api.ts";
 import type { DeployStep } from "../../../model/stack/order.ts";
 import { findUnfinishedRevision, type PlannedService, type Stack } from "../../../model/stack/stack.ts";
+import { findCrashLoop } from "../../plan/rollout/crash-loop.ts";
+import type { Failed, Health } from "../../plan/rollout/health.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import type { Failed, Health } from "./health.ts";
 import {
   type Deploy,
   findStackService,
@@ -57,7 +58,6 @@ const defaultTimeoutMs = 600_000;
 const stagingMs = 600_000;
 /** Longer than the planner watches a completed update for crashes. */
 const lateFailureMs = 600_000;
-const crashLoop = { minCount: 3, graceMs: 60_000, rejectionGraceMs: 15_000 };
 const idle: Decision = { kind: "wait", wakeAt: never };
 
 /** Decides what happens next to a stack. The controller and its command both call this function. */
@@ -173,8 +173,10 @@ function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTar
   if (revision.state === "paused") return { kind: "mark", state: "deploying" };
   // An explicit timeout means that the user is prepared to wait for exactly that long.
   const isDefault = plan.timeoutMs === undefined;
-  const crashing = isDefault ? findCrashLoop(awaited, written, revision.stepAt) : undefined;
-  if (crashing !== undefined) return crashing;
+  for (const { entry, health } of isDefault ? awaited : []) {
+    const loop = findCrashLoop(health, written, revision.stepAt);
+    if (loop !== undefined) return toFailure(entry.name, loop);
+  }
   const isExtended = isDefault && awaited.some(hasOwnTimeout);
   const deadline = isExtended ? revision.stepAt + defaultTimeoutMs / 2 : getDeadline(deploy, awaited);
   if (now >= deadline) return isExtended ? { kind: "mark", state: "deploying" } : toTimeout(deploy, first);
@@ -223,34 +225,6 @@ function getDeadline({ plan: { timeoutMs }, revision }: Deploy, awaited: readonl
 function toTimeout({ plan: { timeoutMs = defaultTimeoutMs } }: Deploy, { entry, health }: CheckedTarget): Ending {
   const state = "message" in health ? health.message : "its monitor period has not ended";
   return toFailure(entry.name, { cause: "timeout", message: `timed out after ${timeoutMs / 1_000}s: ${state}` });
-}
-
-/**
- * Many applications exit until their database accepts connections. Crashes therefore count only once no other service is
- * still starting, and the database then gets a grace period. A rejected task does not depend on other services.
- */
-function findCrashLoop(
-  awaited: readonly CheckedTarget[],
-  written: readonly CheckedTarget[],
-  since: Instant,
-): Ending | undefined {
-  const getLoop = ({ health }: CheckedTarget) =>
-    health.kind === "starting" && (health.crash?.count ?? 0) >= crashLoop.minCount ? health.crash : undefined;
-  const getStartTime = (peer: CheckedTarget): Instant => {
-    if (peer.health.kind === "running") return peer.health.stableAt - getMonitorMs(peer.service.spec.UpdateConfig);
-    return peer.health.kind === "starting" && getLoop(peer) === undefined ? never : 0;
-  };
-  if (!awaited.some(getLoop)) return undefined;
-  const peersStartedAt = getMaximum([since, ...written.map(getStartTime)]);
-  for (const target of awaited) {
-    const crash = getLoop(target);
-    if (crash === undefined) continue;
-    const { isRejection, error, taskId, at } = crash;
-    if (at < (isRejection ? since + crashLoop.rejectionGraceMs : peersStartedAt + crashLoop.graceMs)) continue;
-    const message = `its tasks keep ${isRejection ? "being rejected" : "exiting"}: ${error}`;
-    return toFailure(target.entry.name, { cause: "crash-loop", message, taskId });
-  }
-  return undefined;
 }
 
 /** A version that crashes soon after its deploy must not remain the last successful revision. */

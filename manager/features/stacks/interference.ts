@@ -2,7 +2,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
-import { describeUpdateFailure, type Failed, findUpdateFailure } from "./health.ts";
+import { describeUpdateFailure, type Failed, findUpdateFailure } from "../../plan/rollout/health.ts";
 import { type Deploy, findStackService, getSpec } from "./history.ts";
 import { isOnSpec } from "./recorded-spec.ts";
 

@@ -3,10 +3,11 @@ import { isHeld } from "../../../model/release/hold.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import type { StackServiceStatus } from "../../../model/stack/api.ts";
-import type { PlannedService } from "../../../model/stack/stack.ts";
+import type { StackRevisionDetails, StackServiceStatus } from "../../../model/stack/api.ts";
+import type { PlannedService, StackPlan } from "../../../model/stack/stack.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
+import { evaluateReplicas } from "../../plan/rollout/health.ts";
 import { type DecisionInput, getTargetHealth } from "./decide.ts";
 import {
   type Deploy,
@@ -31,16 +32,32 @@ export function describeServices(deploy: Deploy, input: DecisionInput): readonly
     .flatMap((step) => (step.kind === "write" ? (entries.get(step.name) ?? []) : []))
     .map((entry) => {
       const service = findStackService(view, stack, entry.name);
-      const runs = service === undefined ? [] : listRunningSpecs(view, service).map(findRevision);
       return {
         Name: entry.name,
         ...(service && { ID: service.id }),
         Image: getSpec(view, entry).TaskTemplate.ContainerSpec.Image,
         Effect: entry.effect,
         ...(written.has(entry.name) ? describeState(deploy, entry, service, input) : { State: "pending" }),
-        Runs: [...new Set(runs)].sort((left, right) => left - right),
+        Runs: service === undefined ? [] : listRuns(view, service, findRevision),
       };
     });
+}
+
+/** Returns the revisions of the stack's services that are not part of this revision. */
+export function describeOtherServices(deploy: Deploy, view: View): NonNullable<StackRevisionDetails["OtherServices"]> {
+  const { stack, plan } = deploy;
+  const findRevision = createRevisionFinder(view, deploy);
+  const removals = plan.steps.flatMap((step) => (step.kind === "remove" ? [step] : []));
+  return [...plan.others, ...removals].flatMap(({ name }) => {
+    const service = findStackService(view, stack, name);
+    return service === undefined ? [] : [{ Name: name, Runs: listRuns(view, service, findRevision) }];
+  });
+}
+
+type RevisionFinder = (spec: ServiceSpec | undefined) => number;
+
+function listRuns(view: View, service: ConfiguredService, findRevision: RevisionFinder): readonly number[] {
+  return [...new Set(listRunningSpecs(view, service).map(findRevision))].sort((left, right) => left - right);
 }
 
 function describeState(
@@ -66,7 +83,9 @@ function describeState(
 function listRunningSpecs(view: View, service: ConfiguredService): readonly (ServiceSpec | undefined)[] {
   const { spec, previousSpec, previousSpecVersion } = service;
   const tasks = [...view.tasksOfService(service.id)].filter((task) => task.release === undefined && isRunning(task));
-  if (isJob(spec) || tasks.length === 0) return isHeld(service) ? (previousSpec ? [previousSpec] : []) : [spec];
+  // A service that needs no task has its revision, but a service whose tasks have failed runs nothing.
+  if (isJob(spec) || (tasks.length === 0 && evaluateReplicas(view, service).kind === "running"))
+    return isHeld(service) ? (previousSpec ? [previousSpec] : []) : [spec];
   return tasks.map((task) => {
     if (!isOutdated(task, service, view)) return spec;
     if (task.specVersion === previousSpecVersion) return previousSpec;
@@ -75,11 +94,14 @@ function listRunningSpecs(view: View, service: ConfiguredService): readonly (Ser
 }
 
 /** Several revisions can have the same spec. The inspected revision is preferred, and then the newest success. */
-function createRevisionFinder(view: View, deploy: Deploy): (spec: ServiceSpec | undefined) => number {
+function createRevisionFinder(view: View, deploy: Deploy): RevisionFinder {
   const newestFirst = listDeploys(view, deploy.stack).toReversed();
   const ranked = [deploy, ...newestFirst.filter(hasSucceeded), ...newestFirst.filter((other) => !hasSucceeded(other))];
+  // A revision that only lists a service among its others has not deployed that service.
   const candidates = Map.groupBy(
-    ranked.flatMap(({ plan, revision: { number } }) => listRecordedServices(plan).map((entry) => ({ entry, number }))),
+    [({ services }: StackPlan) => services, listRecordedServices].flatMap((list) =>
+      ranked.flatMap(({ plan, revision: { number } }) => list(plan).map((entry) => ({ entry, number }))),
+    ),
     ({ entry }) => entry.name,
   );
   return (spec) =>

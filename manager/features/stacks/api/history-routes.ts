@@ -10,11 +10,11 @@ import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../../ap
 import { createNameRedactor } from "../../../authz/rbac/redact-names.ts";
 import { redactSpec } from "../../../authz/rbac/redact-values.ts";
 import { getVisibleAuthor } from "../../../authz/rbac/visible-view.ts";
+import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { decideStep } from "../decide.ts";
-import { evaluateHealth } from "../health.ts";
 import { type Deploy, findOrigin, findRollbackTarget, getSpec, listDeploys, listRecordedServices } from "../history.ts";
 import { listRunningServices } from "../running-revisions.ts";
-import { describeServices } from "../service-status.ts";
+import { describeOtherServices, describeServices } from "../service-status.ts";
 
 export const historyHandlers = { listRevisions, inspectRevision, listSpecs };
 
@@ -80,6 +80,7 @@ function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
     Services: describeServices(deploy, input).map((status) =>
       status.Message === undefined ? status : { ...status, Message: redact(status.Message) },
     ),
+    OtherServices: describeOtherServices(deploy, view),
     Steps: listSteps(view, deploy),
     Removed: (plan.removed ?? []).map(({ Kind, Name }) => ({ Kind, Name })),
     InitialWarnings: plan.response.Warnings.map(redact),

@@ -9,10 +9,10 @@ import {
   type StackRevision,
   type StackSpec,
 } from "../../../../model/stack/stack.ts";
+import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../../store/entry-size.ts";
 import { findBaseline, listPriorStates } from "../baseline.ts";
-import { evaluateHealth } from "../health.ts";
 import {
   type Deploy,
   findFallback,

@@ -10,8 +10,8 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { StackFailure } from "../../../../model/stack/api.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
+import { evaluateReplicas, listCurrentReplicas } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
-import { evaluateReplicas, listCurrentReplicas } from "../health.ts";
 import {
   type Deploy,
   findFallback,

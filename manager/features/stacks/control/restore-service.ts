@@ -20,8 +20,8 @@ import {
 } from "../../../control/service/service.ts";
 import { withSlotOrder } from "../../../control/service/slot-order.ts";
 import { recordComposeOrigin } from "../../../control/service/stack.ts";
+import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { evaluateHealth } from "../health.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
 import { isOnSpec, withForceUpdate } from "../recorded-spec.ts";
 

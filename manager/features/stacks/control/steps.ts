@@ -7,8 +7,8 @@ import { type ConfiguredService, isJob } from "../../../../model/service/service
 import { type DeployStep, toStoppedSpec } from "../../../../model/stack/order.ts";
 import { listUnusedReservations } from "../../../../model/stack/route-reservations.ts";
 import { requireRow } from "../../../control/check.ts";
+import { evaluateHealth, hasAbandonedReplica } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { evaluateHealth, hasAbandonedReplica } from "../health.ts";
 import { findStackService, listServices } from "../history.ts";
 import { withForceUpdate } from "../recorded-spec.ts";
 import { type Actor, executeAs, type RequestedService, withSubject } from "./request.ts";

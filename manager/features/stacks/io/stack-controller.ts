@@ -6,8 +6,8 @@ import type { ConfiguredService, Service } from "../../../../model/service/servi
 import { findUnfinishedRevision, type Stack } from "../../../../model/stack/stack.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { type Controller, createFailingJob, type Job, type LeaderPort } from "../../../io/controller/controller.ts";
+import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
 import { decide } from "../decide.ts";
-import { evaluateHealth, type Health } from "../health.ts";
 
 const clockJumpMs = 5_000;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Convergence, computeConvergence } from "./convergence.ts";
+import { type Convergence, computeConvergence } from "../convergence.ts";
 import { CrashLoopDetector } from "./crash-loop.ts";
 
 /** The seconds at which a task exits, with the default restart backoff. */

@@ -1,4 +1,7 @@
-import type { Convergence } from "./convergence.ts";
+// Compatibility: live nodes up to 0.3
+import type { Convergence } from "../convergence.ts";
+
+/* These managers return no `RolloutStatus`, so the client detects a crash loop itself. */
 
 const minCrashes = 3;
 /** How long a replica must keep crashing after all other services have started. */

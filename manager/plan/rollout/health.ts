@@ -9,7 +9,7 @@ import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
 import { describeTaskFailure, type UpdateFailure } from "../../../model/service/update-failure.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
-import { failsReadyCheck } from "../../../model/task/checks.ts";
+import { describeUnready, failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareByAge,
@@ -20,7 +20,7 @@ import {
   mayBeRunning,
   type Task,
 } from "../../../model/task/task.ts";
-import { isOutdated } from "../../plan/reconcile/outdated.ts";
+import { isOutdated } from "../reconcile/outdated.ts";
 
 /** How far a service is from its current spec. It depends only on the service and its tasks, and not on the time. */
 export type Health =
@@ -38,7 +38,7 @@ interface Starting {
   readonly crash?: Crash;
 }
 
-interface Crash {
+export interface Crash {
   readonly count: number;
   readonly at: Instant;
   readonly error: string;
@@ -175,7 +175,9 @@ function evaluateSlots(service: ConfiguredService, tasksBySlot: readonly (readon
   const [worst] = slots
     .filter((slot) => slot.kind === "starting")
     .sort((left, right) => (right.crash?.count ?? 0) - (left.crash?.count ?? 0));
-  const counts = `${running.length}/${desired} ${isJob(service.spec) ? "complete" : "running"}`;
+  // The tasks that an update has not replaced yet are not counted, although they may be running.
+  const isUpdating = service.updateStatus?.state.endsWith("completed") === false;
+  const counts = `${running.length}/${desired} ${isJob(service.spec) ? "complete" : isUpdating ? "updated" : "running"}`;
   return { kind: "starting", ...worst, message: worst?.message ? `${counts}: ${worst.message}` : counts };
 }
 
@@ -193,8 +195,8 @@ function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Healt
   if (ready.length > 0) return { kind: "running", stableAt: 0, isOnDownNode: true };
   const closed = getClosedPorts(service, live);
   if (closed?.isOverdue === true) return toTaskFailure(live, describeClosedPorts(closed));
-  if (isRunning(live) && failsReadyCheck(live))
-    return { kind: "starting", message: `its ready check fails: ${live.status.checks?.ready?.output}` };
+  const unready = isRunning(live) ? describeUnready(live) : undefined;
+  if (unready !== undefined) return { kind: "starting", message: unready };
   const crash = findCrash(live, tasks);
   const message = live.status.error ?? (closed && describeClosedPorts(closed)) ?? crash?.error ?? "";
   return { kind: "starting", message, ...(crash && { crash }) };

@@ -1,0 +1,82 @@
+import type { Service } from "../../model/api/responses.ts";
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
+import { type Api, ignoreNotFound } from "../api/api.ts";
+import { encodeFilters } from "../api/filters.ts";
+import { namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { isStopped } from "../service/convergence.ts";
+import { escapeLine } from "../text/escape.ts";
+import { compareNatural } from "../text/strings.ts";
+import { alignColumns } from "../text/table.ts";
+import { getStackPath, listRevisions } from "./revisions.ts";
+
+export interface ResultSubject {
+  readonly stack: string;
+  /** The revision that the command has watched. Absent if the stack was unchanged. */
+  readonly revision?: StackRevisionDetails | undefined;
+  /** The services that the command has deployed, in order. */
+  readonly deployed: readonly string[];
+  /** Returns the reason why the command has not deployed a service of the stack. */
+  readonly describeOther: (name: string) => string;
+}
+
+/** Returns the table that ends a deploy or rollback. It shows what the cluster reports, and not what was requested. */
+export async function formatResultTable(api: Api, subject: ResultSubject): Promise<string> {
+  const { stack, revision, deployed } = subject;
+  const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
+  const services = await api.get<readonly Service[]>("/services", { filters, status: "true" });
+  const [routes, details] = await Promise.all([listRoutes(api, services), revision ?? findLastRevision(api, stack)]);
+  const versions = [...(details?.Services ?? []), ...(details?.OtherServices ?? [])];
+  const others = services.map(({ Spec }) => Spec.Name).filter((name) => !deployed.includes(name));
+  const rows = [...deployed, ...others.sort(compareNatural)].map((name) => {
+    const service = services.find(({ Spec }) => Spec.Name === name);
+    const status = revision?.Services.find(({ Name }) => Name === name);
+    const { Runs = [] } = versions.find(({ Name }) => Name === name) ?? {};
+    return [
+      name,
+      service === undefined ? "-" : formatTasks(service),
+      Runs.map((number) => (number === 0 ? "manual" : number)).join(", ") || "-",
+      deployed.includes(name) ? describeStatus(service, status) : subject.describeOther(name),
+      routes.flatMap((route) => (route.ServiceName === name ? formatRoute(route) : [])).join(", "),
+    ];
+  });
+  const titles = ["SERVICE", "TASKS", "REVISION", "STATUS", routes.length > 0 ? "ROUTES" : ""];
+  const table = alignColumns([titles, ...rows].map((cells) => cells.map(escapeLine).join("\t")));
+  return rows.length === 0 ? "" : `${table.replaceAll(/ +$/gm, "")}\n`;
+}
+
+async function listRoutes(api: Api, services: readonly Service[]): Promise<readonly RouteSummary[]> {
+  const service = services
+    .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => label.startsWith("skein.http.")))
+    .map(({ ID }) => ID);
+  return service.length === 0 ? [] : api.get("/skein/v1/routes", { filters: encodeFilters([], { service }) });
+}
+
+async function findLastRevision(api: Api, stack: string): Promise<StackRevisionDetails | undefined> {
+  const last = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
+  return last && ignoreNotFound(api.get<StackRevisionDetails>(`${getStackPath(stack)}/revisions/${last.Number}`));
+}
+
+function formatRoute({ URLs, Status }: RouteSummary): readonly string[] {
+  return URLs.map((url) => (Status === "ready" ? url : `${url} (${Status})`));
+}
+
+function formatTasks({ JobStatus, ServiceStatus: counts }: Service): string {
+  const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = counts ?? {};
+  return JobStatus === undefined || RunningTasks > 0
+    ? `${RunningTasks}/${DesiredTasks}`
+    : `${CompletedTasks} completed`;
+}
+
+function describeStatus(service: Service | undefined, status: StackServiceStatus | undefined): string {
+  const { State = "converged", Effect = "keep" } = status ?? {};
+  if (service === undefined) return State === "pending" && Effect === "create" ? "not created" : "removed";
+  if (State === "failed" || State === "updating") return State;
+  if (State === "held") return "awaiting promotion";
+  if (State === "pending" && Effect !== "keep") return "not deployed";
+  if (isStopped(service)) return "stopped";
+  if (service.JobStatus !== undefined) return "skein.schedule" in service.Spec.Labels ? "scheduled" : "job";
+  const { RunningTasks = 0, DesiredTasks = 0 } = service.ServiceStatus ?? {};
+  if (RunningTasks === 0) return "not running";
+  return RunningTasks < DesiredTasks ? "degraded" : "running";
+}
