@@ -3,7 +3,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type ReportedVolume, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLive } from "../../model/task/task.ts";
-import { getCopyState, getRetirementTime, getStandbyState, isOutdatedCopy } from "../../model/volume/copy-state.ts";
+import { getCopyState, getRetirementTime, isOutdatedCopy } from "../../model/volume/copy-state.ts";
 import { getDecisionTime, getLastDecisionTime } from "../../model/volume/mark.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import { findService, isKeptForUser, listStandbyCopies, type Standby } from "../../model/volume/standby.ts";
@@ -32,8 +32,7 @@ function isSourceOf({ nodeId, formerNodeIds = [], name }: Volume, { from, volume
 /** Returns the standby copies that a refresh would overwrite or replace. */
 function listReplaceableStandbys(view: View): readonly Standby[] {
   return listStandbyCopies(view).filter(
-    (standby) =>
-      !isKeptForUser(standby) && getStandbyState(standby) !== "installing" && findService(view, standby) !== undefined,
+    (standby) => !isKeptForUser(standby) && findService(view, standby) !== undefined,
   );
 }
 

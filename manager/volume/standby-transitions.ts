@@ -62,7 +62,7 @@ export type StandbyEvent =
 const legalStates: Readonly<Partial<Record<StandbyEvent["kind"], readonly StandbyState[]>>> = {
   install: ["standby", "retired"],
   commit: ["installing"],
-  "keep-newer": ["standby", "retired"],
+  "keep-newer": ["standby", "retired", "installing"],
   discard: ["retired", "missing"],
   drop: ["retired", "missing", "discarded"],
 };

@@ -55,6 +55,8 @@ export class ClusterSimulation {
   #hasLeader = true;
   /** The last backup of the cluster state. */
   #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
+  /** The cluster state in the last snapshot of the manager's disk. */
+  #managerSnapshot: readonly Change[] | undefined;
   #entries = 0;
   /** The latest time so far. The clock may have been set back since then. */
   #latestTime = 0;
@@ -156,7 +158,11 @@ export class ClusterSimulation {
       this.#backup = { rows: getRows(this.#world), onRestore: this.#storage?.saveState() };
     },
     "restore-state": () => this.#restoreState(),
-    snapshot: (name) => this.#storage?.snapshots.take(asId(name)),
+    snapshot: (name) => {
+      this.#storage?.snapshots.take(asId(name));
+      if (name === "m1") this.#managerSnapshot = getRows(this.#world);
+    },
+    "restore-manager": () => this.#restoreManager(),
     "restore-disk": (name) => this.#restoreDisk(asId(name)),
     heal: () => this.#heal(),
     leader: () => this.#changeLeader(0),
@@ -233,6 +239,16 @@ export class ClusterSimulation {
     this.#workers.get(id)?.restoreDisk();
     this.#storage.restartNode(id);
     this.#storage.snapshots.restore(id);
+  }
+
+  /** Restores the disk of the only manager, and with it the cluster state. Nothing in that state shows the restore. */
+  #restoreManager(): void {
+    if (this.#managerSnapshot === undefined || this.#storage === undefined) return;
+    this.#restoreDisk(asId("m1"));
+    this.#storage.snapshots.isStateRestored = true;
+    this.#world.state = restoreState(this.#managerSnapshot, this.#world.state.index + 1_000_000);
+    this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
+    this.#loseSessions();
   }
 
   #join(name: string): void {

@@ -21,6 +21,8 @@ export class DiskSnapshots {
   /** The version of the newest surviving copy, and the number of decisions that had been made before it was needed. */
   #newest: { readonly version: number; readonly decisions: number } | undefined;
   #hasRestored = false;
+  /** An older cluster state may start a task before the node with the newer copy has reported. */
+  isStateRestored = false;
 
   constructor(
     disks: ReadonlyMap<NodeId, SimulatedNode>,

@@ -34,10 +34,12 @@ function generateOperations(random: Random): readonly string[] {
       );
     for (const node of nodes) history.splice(random.below(history.length), 0, `snapshot ${node}`);
     const restored = ["@data", "@other"].filter((role) => random.chance(role === "@data" ? 0.8 : 0.3));
-    lines.push(...history, ...restored.map((role) => `restore-disk ${role}`));
+    const isLast = restores === 1;
+    const events = isLast && random.chance(0.3) ? ["restore-manager"] : restored.map((role) => `restore-disk ${role}`);
+    lines.push(...history, ...events);
     // After eight days, old copies have expired.
     lines.push(...(random.chance(0.3) ? ["wait 700000000"] : []), "heal", ...refresh, "wait 700000000", ...refresh);
-    if (restores > 1 || random.chance(0.5)) lines.push(random.pick(decisions) ?? "", ...refresh);
+    if (!isLast || random.chance(0.5)) lines.push(random.pick(decisions) ?? "", ...refresh);
   }
   return [...lines, "heal"];
 }

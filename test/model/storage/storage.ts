@@ -287,6 +287,7 @@ export class Storage {
   #checkStart(nodeId: NodeId, item: TaskItem, names: readonly string[]): void {
     const disk = this.#getDisk(nodeId);
     checkContainerAccess(item);
+    if (this.snapshots.isStateRestored) return;
     this.snapshots.checkStart(item.id);
     for (const name of names) {
       // After a volume was deleted, a service that has not used its data starts fresh.
