@@ -85,6 +85,19 @@ describe("a task whose start has not been reported to the leader yet", () => {
   );
 });
 
+describe.each(["ready", "primary"])("a task that fails its %s check", (check) => {
+  test.each(["vip", "dnsrr"])("keeps its own names, but not the service's traffic in %s mode", (mode) => {
+    const task = create(`skein.${check}.tcp=80 ${mode === "vip" ? "port=8080:80" : "endpoint=dnsrr"}`);
+    const address = getAddress(task);
+    for (const isPassing of [false, true, false]) {
+      report(task, { state: "running", hostname: "pg-1", checks: { [check]: { isPassing, output: "" } } });
+      expect(["pg-1", "tasks.pg"].map(resolve)).toEqual([[address], [address]]);
+      expect(balancedTasks().includes(task.id)).toBe(isPassing);
+      expect(resolve("pg")?.includes(address)).toBe(isPassing && mode === "dnsrr");
+    }
+  });
+});
+
 describe("a running task whose node is down", () => {
   test.each(["vip", "dnsrr"])("keeps its traffic and DNS records without a replacement in %s mode", (mode) => {
     const task = create(mode === "vip" ? "port=8080:80" : "endpoint=dnsrr");

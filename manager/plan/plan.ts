@@ -6,6 +6,7 @@ import type { Change } from "../../model/cluster/view.ts";
 import { isIsolated } from "../../model/node/isolation.ts";
 import { findOperatedService } from "../../model/operation/operation.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
+import { isMember } from "../../model/service/members.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
@@ -97,7 +98,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
     cache.schedule("place", "", placePendingTasks(draft, cycle) ? never : options.now);
-    for (const id of [...findNewlyBlockedServices(draft), ...listWaitingRollouts(draft)])
+    for (const id of [...findNewlyBlockedServices(draft), ...findRepairableSets(draft), ...listWaitingRollouts(draft)])
       cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of serviceResults) {
@@ -127,6 +128,15 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
       (byUpdate === true || isSuccessor(change.row)) && status.error !== undefined && !isAssigned(change.row);
     if (!isBlocked && isReplica(change.row)) return [];
     return status.error === draft.before("task", change.id)?.status.error ? [] : [serviceId];
+  });
+}
+
+/** Returns the sets in which an outdated member has got its node in this cycle. The update replaces it at once. */
+function findRepairableSets(draft: Draft): readonly ServiceId[] {
+  return draft.changes().flatMap(({ table, row }) => {
+    if (table !== "task" || row?.status.state !== "assigned" || !isMember(row.spec)) return [];
+    const isPlaced = draft.before("task", row.id)?.status.state !== "assigned";
+    return isPlaced && row.specVersion !== draft.service(row.serviceId)?.specVersion ? [row.serviceId] : [];
   });
 }
 

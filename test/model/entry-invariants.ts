@@ -134,7 +134,11 @@ function checkPlacement(state: State, task: Task): void {
   // Ignore tasks with a different spec. They may have a different MaxReplicas limit, and may have been placed later in
   // the same planning cycle.
   const isSibling = (other: Task) => other.serviceId === task.serviceId && other.specVersion === task.specVersion;
-  const siblings = state.tasksOfNode(node.id).filter((other) => isSibling(other) && isLive(other));
+  // A replacement that waits for a task on the same node never runs next to that task.
+  const siblings = state
+    .tasksOfNode(node.id)
+    .filter((other) => isSibling(other) && isLive(other))
+    .filter((other, _, live) => !(isSuccessor(other) && live.some(({ id }) => id === other.startAfterTask)));
   const max = Placement.MaxReplicas ?? 0;
   assertInvariant(max === 0 || siblings.length <= max, `${node.id} has more than ${max} tasks of ${task.serviceName}`);
 }

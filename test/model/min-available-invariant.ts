@@ -18,7 +18,9 @@ export function checkMinAvailable(state: State, changes: readonly AppliedChange[
     if (change.table !== "task" || change.row === undefined || before === undefined) continue;
     const [old, task] = [before as Task, change.row]; // The cast is safe because this is a task change.
     const service = state.service(task.serviceId);
-    if (service === undefined || !isAvailable(old) || !isStoppedOnPurpose(state, service, task)) continue;
+    // The same entry may report that the task has been interrupted, or is no longer ready.
+    const wasAvailable = isAvailable(old) && isAvailable({ ...task, desiredState: old.desiredState });
+    if (service === undefined || !wasAvailable || !isStoppedOnPurpose(state, service, task)) continue;
     const running = state.tasksOfService(service.id).filter(isAvailable).length;
     const needed = getMinAvailable(service.spec);
     assertInvariant(
@@ -32,7 +34,7 @@ export function checkMinAvailable(state: State, changes: readonly AppliedChange[
  * Returns true if the planner chose to stop the task. Returns false if the user removed the replica slot or the
  * service, if the task exited, or if its node failed.
  */
-function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
+export function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
   const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
   if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;
   if (service.removedAt !== undefined || isStopped(service.spec)) return false;

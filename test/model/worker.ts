@@ -10,6 +10,7 @@ import { decideResume } from "../../worker/interruption.ts";
 import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
 import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
 import { addRestart, decideRestart, mustWaitForRestarted } from "../../worker/local-restart.ts";
+import { SimulatedChecks } from "./members/simulated-checks.ts";
 
 /**
  * A worker without an engine. It stores its assignments, and its containers change state only when a test advances
@@ -40,6 +41,7 @@ export class Worker {
   readonly #restarts = new Map<TaskId, readonly number[]>();
   /** The interrupted tasks that are not ready again yet. */
   readonly #interruptions = new Map<TaskId, "stopped" | "resumed">();
+  readonly #checks = new SimulatedChecks();
   #hasCurrentAssignments = false;
   #outbox: TaskReport[] = [];
 
@@ -112,6 +114,7 @@ export class Worker {
    * Advances every container to its desired state, and ends the containers of jobs and release commands. The command `false` fails. Returns true if any container changed.
    */
   finish(): boolean {
+    this.#reportChecks(this.#checks.recover());
     let moved = false;
     for (const { id, desiredState, spec } of this.#assignedTasks()) {
       while (this.#step(id, desiredState, undefined)) moved = true;
@@ -119,6 +122,17 @@ export class Worker {
         this.#report(id, spec.ContainerSpec.Args?.[0] === "false" ? "failed" : "complete");
     }
     return moved;
+  }
+
+  /** Changes the results of the `ready` and `primary` checks. */
+  probe(random: Random): void {
+    const items = this.#assignedTasks().filter(({ checks }) => checks !== undefined);
+    this.#checks.shuffle(items, random);
+    this.#reportChecks(items.map(({ id }) => id));
+  }
+
+  #reportChecks(ids: readonly TaskId[]): void {
+    for (const id of ids) if (this.#containers.get(id) === "running") this.#report(id, "running");
   }
 
   /** Makes one running container exit, either successfully or with a failure. */
@@ -156,6 +170,15 @@ export class Worker {
    * Returns the reports to deliver. If `random` is given, some reports are delayed, so that they arrive out of order.
    */
   deliver(random: Random | undefined): readonly TaskReport[] {
+    // A real session never reorders check results, so a delayed report gets the current ones.
+    return this.#takeReports(random).map((report) => {
+      const item = this.#items.get(`task/${report.taskId}`);
+      const checks = item?.kind === "task" && report.state === "running" ? this.#checks.getResults(item) : undefined;
+      return checks === undefined ? report : { ...report, checks };
+    });
+  }
+
+  #takeReports(random: Random | undefined): readonly TaskReport[] {
     if (random === undefined) return this.#outbox.splice(0);
     const [now, later] = [[] as TaskReport[], [] as TaskReport[]];
     for (const report of this.#outbox) (random.chance(0.7) ? now : later).push(report);

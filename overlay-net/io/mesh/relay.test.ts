@@ -60,6 +60,16 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     await expect(text(client)).rejects.toThrow("ECONNRESET");
   });
 
+  test("resets the connections to a former primary", async () => {
+    const task = await startTcpTask((socket) => socket.write("hello"));
+    const { dial, relay, port } = await startRelay([task], { secondaries: [] });
+    const client = dial();
+    await once(client, "data");
+    const failure = once(client, "error");
+    await relay.set([{ ...port, backends: [{ ...task, address: "127.0.0.2" }], secondaries: [task] }]);
+    expect(await failure).toMatchObject([{ code: "ECONNRESET" }]);
+  });
+
   test("rejects clients over the connection limit", async () => {
     const { dial, relay } = await startRelay([await startTcpTask((socket) => socket.pipe(socket).write("hello"))]);
     const [first, second] = [dial(), dial()];

@@ -179,6 +179,13 @@ test("aborts the requests to an unresponsive task once, after it has left the ro
   expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
 });
 
+test("aborts the requests to a former primary after it has left the route", async () => {
+  const { fake, update } = createController();
+  await update(createRoutes(["10.0.1.2"]));
+  await update(createRoutes(["10.0.2.2"], {}, { secondaries: ["10.0.1.2"] }));
+  expect(fake.aborts).toEqual(["10.0.1.2 while routing to 10.0.2.2"]);
+});
+
 const selfItem = { kind: "self", slice: 2, meshPool: "10.0.0.0/16" } as AssignmentItem;
 const allReady = { kind: "proxySettings", trustedProxies: [] } as const;
 const oneDown = { ...allReady, downNodes: [{ nodeIndex: 1, dataPathAddress: "192.0.2.1" }] };
