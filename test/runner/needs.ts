@@ -66,6 +66,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "restic",
     "rsync",
   ],
+  "test/e2e/databases/two-servers.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],
   "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
   "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],
   "test/e2e/upgrade/old-versions.long.ts": ["age"],

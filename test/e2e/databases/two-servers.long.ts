@@ -1,13 +1,16 @@
-import { writeFileSync } from "node:fs";
-import { afterAll, expect, test } from "vitest";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
-import { engine, eventually, lab, skein } from "../harness/cluster.ts";
+import { prepareShopImages } from "../../docs/shop-images.ts";
+import { engine, eventually, lab, root, skein, skeinTry, splitLines } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
-import { query } from "./postgres-client.ts";
+import { OrderClient } from "./order-client.ts";
+import { execInService, query } from "./postgres-client.ts";
 
-/* Recovers PostgreSQL from its standby copy after the only manager of two servers has lost power. */
+/* Recovers the shop and PostgreSQL from standby copies after the leader of two servers has lost power. */
 
 const run = (host: string, line: string) => skein(host, ...line.split(" "));
 
@@ -18,7 +21,81 @@ function untilStandby(host: string, isReached: (status: StandbyStatus) => boolea
   });
 }
 
+/** Only m1 has the base image of the build, so w1 must get the shop's image from the image store. */
+async function deployShop(): Promise<void> {
+  const directory = mkdtempSync(`${tmpdir()}/skein-shop-`);
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const sh = async (host: string, script: string): Promise<void> => {
+    const { engineSocket, skeinSocket } = lab.host(host);
+    const setup = `export DOCKER_HOST=unix://${engineSocket} SKEIN_HOST=unix://${skeinSocket}; cd ${directory}`;
+    const { code, stdout, stderr } = await lab.exec(host, ["sh", "-ec", `${setup}\n${script}`]);
+    expect(code, `${stdout}${stderr}`).toBe(0);
+  };
+  const images = await prepareShopImages();
+  await Promise.all([sh("m1", images), sh("w1", images.replace(/^.*python.*$/gm, ""))]);
+  await sh(
+    "m1",
+    `cp -r ${root}/deploy/examples/shop shop; mkdir backups
+    skein backup target add --allow-local offsite $PWD/backups
+    skein node update --availability pause w1
+    cd shop; SKEIN_BUILD_HOST=$DOCKER_HOST SHOP_HOST=shop.test SHOP_TLS=internal DB_PASSWORD=secret skein stack deploy
+    skein node update --availability active w1`,
+  );
+}
+
+function untilManagers(host: string, expected: RegExp): Promise<boolean> {
+  const list = () => skein(host, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}");
+  return eventually(`the managers ${expected}`, async () =>
+    expected.test(
+      splitLines(await list())
+        .sort()
+        .join(),
+    ),
+  );
+}
+
 afterAll(() => lab.down());
+
+test("keeps every order of the new database when the first server returns after `swarm failover`", async () => {
+  await lab.down();
+  await lab.up({ managers: 1, workers: 1, agents: true, images: [] });
+  await run("m1", "node promote --no-vote w1");
+  await untilManagers("m1", /^m1 Ready Leader,w1 Ready Reachable \(no vote\)$/);
+  await deployShop();
+  const client = new OrderClient(["m1", "w1"]);
+  onTestFinished(() => client.stop());
+  const { confirmedAt: loadedAt } = await client.waitForOrder("w1", 0);
+  await untilStandby("m1", ({ Copy }) => Date.parse(Copy?.CapturedAt ?? "") > loadedAt);
+
+  await lab.kill("m1");
+  const lostAt = Date.now();
+  await expect(run("w1", "node ls")).rejects.toThrow("skein swarm failover");
+  const commandAt = Date.now();
+  const output = await run("w1", "swarm failover --yes");
+  console.log(output);
+  const { confirmedAt } = await client.waitForOrder("w1", lostAt);
+  console.log(`from "skein swarm failover" to the first order: ${((confirmedAt - commandAt) / 1_000).toFixed(1)} s`);
+  const capturedAt = Date.parse(/The standby copy on w1 is from (\S+) \(.* old\)/.exec(output)?.[1] ?? "");
+  expect(capturedAt).toBeGreaterThan(loadedAt);
+
+  const bootedAt = Date.now();
+  await lab.start("m1");
+  await untilManagers("w1", /^m1 Ready Reachable \(no vote\),w1 Ready Leader$/);
+  await untilManagers("m1", /^m1 Ready Reachable \(no vote\),w1 Ready Leader$/);
+  await client.waitForOrder("m1", bootedAt);
+  await untilStandby("w1", ({ Target, Copy }) => Target?.Hostname === "m1" && Copy !== undefined);
+  await client.stop();
+
+  const psql = ["psql", "-U", "postgres", "-Atc", "select item from orders"];
+  const stored = new Set(splitLines(await execInService("w1", "shop_db", ...psql)));
+  const required = client.orders.filter((order) => order.confirmedAt < capturedAt || order.sentAt > lostAt);
+  expect(required.filter(({ item }) => !stored.has(item))).toEqual([]);
+  const starts = ["--filter", "event=start", "--format", "{{.Actor.Attributes.name}}"];
+  const period = ["--since", `${Math.floor(bootedAt / 1_000)}`, "--until", `${Math.floor(Date.now() / 1_000)}`];
+  expect(await engine("m1", "events", ...period, ...starts)).not.toContain("shop_db");
+  expect(await run("w1", "volume ls --no-size --node m1")).toMatch(/shop_data .*old copy/);
+  expect((await skeinTry("w1", "doctor")).stdout).toContain("The replaced manager m1 has rejoined");
+}, 900_000);
 
 test("recovers the newest copies, whether or not the state backup has a record of them", async () => {
   await lab.down();
