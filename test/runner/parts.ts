@@ -59,6 +59,7 @@ const soakParts = [
       "test/model/faults/faults.test.ts",
       "test/model/storage/copies.test.ts",
       "test/model/stacks/stacks.test.ts",
+      "test/model/generations/generations.test.ts",
       "test/model/local-restart.test.ts",
       "test/model/corrupt-rows.test.ts",
       "manager/plan/release/held-update.test.ts",

@@ -5,7 +5,7 @@ import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
 import { prepareShopImages } from "../../docs/shop-images.ts";
-import { engine, eventually, lab, root, skein, skeinTry, splitLines } from "../harness/cluster.ts";
+import { engine, eventually, lab, root, skein, splitLines } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { OrderClient } from "./order-client.ts";
 import { execInService, query } from "./postgres-client.ts";
@@ -94,7 +94,8 @@ test("keeps every order of the new database when the first server returns after 
   const period = ["--since", `${Math.floor(bootedAt / 1_000)}`, "--until", `${Math.floor(Date.now() / 1_000)}`];
   expect(await engine("m1", "events", ...period, ...starts)).not.toContain("shop_db");
   expect(await run("w1", "volume ls --no-size --node m1")).toMatch(/shop_data .*old copy/);
-  expect((await skeinTry("w1", "doctor")).stdout).toContain("The replaced manager m1 has rejoined");
+  const live = `curl -sN --unix-socket ${lab.host("w1").skeinSocket} --max-time 10 http://localhost/skein/v1/live`;
+  expect((await lab.exec("w1", live.split(" "))).stdout).toContain("The replaced manager m1 has rejoined");
 }, 900_000);
 
 test("recovers the newest copies, whether or not the state backup has a record of them", async () => {
