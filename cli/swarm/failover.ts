@@ -51,7 +51,7 @@ async function takeOver(context: Context, others: readonly ProbedManager[], yes:
   for (const { Hostname, Address, IsHostUp } of others) {
     if (!IsHostUp) terminal.printLine(escapeLine(`Manager ${Hostname} does not respond at ${Address}.`));
     else {
-      const text = `the host of manager ${Hostname} is running, so its containers may still accept writes. Starting or unlocking skeind there loses no data`;
+      const text = `the host of manager ${Hostname} is running, so its containers may still accept writes. If skeind there is only stopped or locked, start or unlock it instead, which loses no data`;
       terminal.warn(`Warning: ${escapeLine(text)}.\n`);
     }
   }

@@ -1,7 +1,11 @@
+import { ignoreNotFound } from "../../client/api/api.ts";
+import { escapeLine } from "../../client/text/escape.ts";
+import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import { command } from "../command.ts";
+import { confirmDataLoss, yesFlag } from "../confirm.ts";
 
 export const resume = command({
-  usage: "swarm resume",
+  usage: "swarm resume [OPTIONS]",
   summary: "Confirm a restore, and resume scheduled jobs, backups and certificate orders",
   about:
     "Confirm a restore and resume scheduled jobs, backups and certificate orders. A restore suspends them, so that a test restore cannot send email, overwrite backups or use up rate limits. " +
@@ -12,9 +16,18 @@ export const resume = command({
     ["skein -H tcp://10.0.0.11:2376 swarm resume", "Resume jobs through the remote API"],
   ],
   next: "run 'skein service ls' to see the next run of each job",
-  flags: {},
+  flags: { yes: yesFlag },
   arguments: { min: 0, max: 0 },
-  run: async ({ api, terminal }) => {
+  run: async (context, { yes }) => {
+    const { api, terminal } = context;
+    // A 0.3 manager lacks this route, and replaces no managers.
+    const probe = await ignoreNotFound(api.get<ManagerProbe>("/skein/v1/managers"));
+    const running = (probe?.Originals ?? []).filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
+    if (running.length > 0) {
+      const text = `the original cluster is still running at ${running.join(", ")}. Its managers will stop their tasks, and join this cluster`;
+      terminal.warn(`Warning: ${escapeLine(text)}.\n`);
+      await confirmDataLoss(context, { yes });
+    }
     const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/resume");
     terminal.printLine(Warnings.length === 0 ? "Scheduled jobs resumed." : `Nothing to do: ${Warnings.join("; ")}.`);
     return 0;

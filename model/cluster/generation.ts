@@ -77,9 +77,13 @@ export function listRivalAddresses(
   options: { readonly ownAddress: string; readonly includesReady: boolean; readonly now: Instant },
 ): RivalAddresses {
   const { ownAddress, includesReady, now } = options;
-  const isAbsent = (node: Node | undefined): boolean => includesReady || node?.status?.state !== "ready";
+  const isAbsent = (node: Node): boolean => includesReady || node.status?.state !== "ready";
   const nodes = [...view.nodes()].filter(isAbsent);
-  const replaced = listReplacedManagers(view, now).filter(({ nodeId }) => isAbsent(view.node(nodeId)));
+  // A removed manager is only notified. It cannot replace this cluster, so a start does not wait for it.
+  const replaced = listReplacedManagers(view, now).filter(({ nodeId }) => {
+    const node = view.node(nodeId);
+    return node === undefined ? !includesReady : isAbsent(node);
+  });
   const managers = new Set(
     [...nodes.flatMap(({ manager }) => manager ?? []), ...replaced].map(({ address }) => address),
   );

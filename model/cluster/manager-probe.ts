@@ -3,6 +3,8 @@ export interface ManagerProbe {
   readonly IsLeader: boolean;
   readonly HasLeader: boolean;
   readonly Others: readonly ProbedManager[];
+  /** The managers of the backup, until `swarm resume` has confirmed the restore. */
+  readonly Originals: readonly ProbedManager[];
 }
 
 export interface ProbedManager {

@@ -1,4 +1,5 @@
 import type * as answer from "../../../model/api/responses.ts";
+import { mayBeDrill } from "../../../model/cluster/generation.ts";
 import { formatConditions } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
@@ -25,6 +26,9 @@ const maxNodeWarnings = 20;
 const suspendedSchedulesWarning =
   'WARNING: Scheduled jobs, backups and certificate orders are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
 
+const unconfirmedRestoreWarning =
+  'WARNING: The cluster was restored from a backup, and does not replace a previous manager that returns. Unless this is a drill, run "skein swarm resume".';
+
 async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   const view = manager.view();
   const cluster = view.cluster();
@@ -38,7 +42,9 @@ async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   );
   const warnings = [
     ...(findTwoManagersAdvice(nodes) !== undefined ? [twoManagersWarning] : []),
-    ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedulesWarning]),
+    ...(cluster !== undefined && mayBeDrill(cluster)
+      ? [cluster.schedulesSuspendedAt === undefined ? unconfirmedRestoreWarning : suspendedSchedulesWarning]
+      : []),
     ...[...conditionWarnings, ...controllerWarnings].slice(0, maxNodeWarnings),
   ];
   const info = buildResponse<answer.ClusterInfo>({

@@ -88,6 +88,26 @@ test("reports the lost writes from the return of the old node until its copy is 
   expect(getProblems()).toEqual([]);
 });
 
+test("reports the old copies of a replaced manager from its return until their removal", () => {
+  const cluster = createCluster();
+  const getProblems = () =>
+    findProblems(cluster.state, cluster.leader.now).filter(({ id }) => id.startsWith("replaced-manager/"));
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.end(id);
+  cluster.run({ kind: "setManager", nodeId: asId("w1"), manager: { raftId: 2, address: "w1" } });
+  cluster.run({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 3, address: "m1" }, lost: [asId("w1")] });
+  expect(getProblems()).toEqual([]);
+  cluster.setStatus("w1", "ready");
+  cluster.settle();
+  expect(getProblems()).toMatchObject([{ cause: expect.stringContaining("skein volume rm data wal --node w1") }]);
+  cluster.node("w1").volumes.clear();
+  cluster.settle();
+  expect(getProblems()).toEqual([]);
+});
+
 test("advises a failover only while the node of the standby copy is available", () => {
   const cluster = createCluster();
   const getProblems = () => findStandbyProblems(cluster.state, cluster.service, cluster.leader.now);

@@ -50,7 +50,8 @@ test("replaces the original manager only after `swarm resume`, even if the drill
   expect((await run(first, `swarm reconnect ${restored.address}`)).stderr).toContain('run "skein swarm resume"');
   await startTask(first, "during-drill", first);
 
-  await run(restored, "swarm resume");
+  expect((await restored.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
+  expect((await run(restored, "swarm resume")).stderr).toContain(`is still running at ${first.address}`);
   await until("the manager to become a worker", async () => first.node.state().role === "worker");
   await untilStopped(first);
   await untilReady(restored, first);

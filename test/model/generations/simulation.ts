@@ -47,8 +47,7 @@ export class GenerationSimulation {
     this.#hasWrongClocks = random.chance(0.5);
     const world = new TestLeader();
     world.mustRun({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: toAddress(hosts[0]) } });
-    for (const join of [joinCommand("m2", "manager"), joinCommand("w1", "worker")])
-      world.mustRun({ kind: "joinNode", ...join });
+    for (const join of [joinCommand("m2", "manager"), joinCommand("w1", "worker")]) world.mustRun(join);
     const manager = { raftId: 2, address: toAddress(hosts[1]), isNonVoter: true } as const;
     world.mustRun({ kind: "setManager", nodeId: asId("m2"), manager });
     for (const [index, id] of ["m1", "m2", "w1"].entries())
