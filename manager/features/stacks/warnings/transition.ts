@@ -1,5 +1,8 @@
+import { omit } from "../../../../base/collections.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
+import { isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { createDraft } from "../../../store/draft.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { listServices } from "../history.ts";
 
@@ -20,7 +23,11 @@ export interface ServiceTransition {
   readonly after: ConfiguredService | undefined;
 }
 
-export function compareStates(stack: string, before: IndexedView, after: IndexedView): Transition {
+export function compareStates(stack: string, before: IndexedView, outcome: IndexedView): Transition {
+  const after = createDraft(outcome);
+  // A release command or a canary only delays the new spec.
+  for (const service of listServices(outcome, stack))
+    if (isHeld(service)) after.put("service", omit(service, ["updateStatus"]));
   const index = (view: IndexedView): ReadonlyMap<string, ConfiguredService> =>
     new Map(listServices(view, stack).flatMap((each) => (isReservation(each.spec) ? [] : [[each.spec.Name, each]])));
   const [old, updated] = [index(before), index(after)];

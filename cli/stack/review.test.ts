@@ -1,0 +1,113 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { parse } from "yaml";
+import { Cluster } from "../test/cluster.ts";
+import { skein } from "../test/session.ts";
+
+/* Tests what a user can check before a deploy or rollback: its warnings, its prompt, and the export of a revision. */
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-review-"));
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const run = (line: string) => skein(line.trim().split(" "), { host: cluster.host, directory });
+
+function deploy(file: string, flags = "") {
+  writeFileSync(join(directory, "compose.yml"), file);
+  return run(`stack deploy -d --resolve-image=never shop ${flags}`);
+}
+
+const database = (volume: string, tag = 1): string =>
+  `{ services: { db: { image: "db:${tag}", volumes: ["${volume}:/data"], deploy: { update_config: { monitor: 1ms } } } }, volumes: { ${volume}: {} } }`;
+const deployAndWait = (file: string, flags = "") => deploy(file, `--detach=false ${flags}`);
+const getContainer = () => cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec;
+
+function reply(text: string | undefined): void {
+  vi.spyOn(process, "stdin", "get").mockReturnValue(
+    Object.assign(Readable.from([text ?? ""]), { isTTY: text !== undefined }),
+  );
+}
+
+describe.each([
+  ["deploy", (flags: string) => deploy(database("old"), flags)],
+  ["rollback", (flags: string) => run(`stack rollback -d shop ${flags}`)],
+])("a %s that switches the volume", (_, send) => {
+  test.each([
+    [undefined, "", 0, "shop_old"],
+    [undefined, "--strict", 1, "shop_new"],
+    [undefined, "--strict --dry-run", 1, "shop_new"],
+    ["n\n", "", 1, "shop_new"],
+    ["y\n", "", 0, "shop_old"],
+    ["", "--yes", 0, "shop_old"],
+  ])("with the terminal input %j and the flags %j exits with %i, and leaves %s", async (input, flags, code, volume) => {
+    for (const name of ["old", "new"]) await deployAndWait(database(name), "--yes");
+    reply(input);
+    const { exitCode, stderr } = await send(flags);
+    expect([exitCode, getContainer()?.Mounts?.[0]?.Source]).toEqual([code, volume]);
+    expect(stderr.match(/^warning: .*shop_new.*shop_old/gm)).toHaveLength(1);
+    expect(stderr.includes("[y/N]")).toBe(Boolean(input));
+  });
+});
+
+test("asks only before the second rollback, which --strict refuses", async () => {
+  reply("n\n");
+  for (const tag of [1, 2]) await deployAndWait(database("data", tag));
+  expect(await run("stack rollback --strict shop")).toMatchObject({ exitCode: 0, stderr: "" });
+  expect((await run("stack rollback --strict shop")).stderr).toMatch(/has rolled back.*--strict is set/s);
+  expect((await run("stack rollback shop")).stderr).toMatch(/has rolled back.*Canceled/s);
+  expect(getContainer()?.Image).toBe("db:1");
+});
+
+test("truncates a long message without splitting a character", async () => {
+  expect((await deploy(database("data"), `-m ${"x".repeat(998)}${"😀".repeat(9)}`)).exitCode).toBe(0);
+  expect((await run("stack history --format {{.Message}} shop")).stdout).toBe(`${"x".repeat(998)}…\n`);
+});
+
+describe("stack export", () => {
+  const digest = `sha256:${"a".repeat(64)}`;
+  const file = (image: string): string => `
+services:
+  db: { image: db }
+  api: { image: "${image}", depends_on: [db] }
+  web: { image: "${image}", networks: [front], depends_on: [api] }
+networks: { front: { internal: true } }
+`;
+
+  test("keeps the order and the digests, and deploys as unchanged", async () => {
+    await deployAndWait(file(`web:1@${digest}`));
+    const { stdout } = await run("stack export shop");
+    expect(parse(stdout).services).toMatchObject({
+      api: { depends_on: ["db"] },
+      web: { image: `web:1@${digest}`, depends_on: ["api"] },
+    });
+    expect((await run("stack export --revision 1 shop")).stdout).toBe(stdout);
+    expect((await deploy(stdout, "--dry-run --strict")).stdout).toMatch(/^(keep .*\n)+$/);
+    expect((await deploy(stdout.replaceAll("web:1@", "web:2@"), "--dry-run")).stderr).toContain(
+      "digest overrides the new tag",
+    );
+  });
+
+  test("selects a revision whose services and network are gone", async () => {
+    await deployAndWait(file("web:1"));
+    await deployAndWait("services: { db: { image: db } }", "--prune");
+    expect(parse((await run("stack export --revision 1 shop")).stdout)).toMatchObject({
+      services: { web: { networks: ["front"], depends_on: ["api"] } },
+      networks: { front: { internal: true } },
+    });
+    expect(await run("stack export --revision 9 shop")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("9 of stack shop"),
+    });
+  });
+});

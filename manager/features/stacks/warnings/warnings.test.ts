@@ -1,0 +1,242 @@
+import fc from "fast-check";
+import { beforeEach, describe, expect, test } from "vitest";
+import type { StackDeployRequest, StackDeployResponse, StackRevisionSpecs } from "../../../../model/stack/api.ts";
+import { deployer, StackClient, type StackFile } from "../test/client.ts";
+import { StackCluster } from "../test/cluster.ts";
+
+let cluster: StackCluster;
+beforeEach(() => {
+  cluster = new StackCluster();
+});
+
+const route = (host: string): string => `skein.http.host=${host}.test skein.http.port=80`;
+const pg = (volume: string): string => `volume=${volume}:/var/lib/postgresql/data`;
+
+async function preview(file: StackFile, options: StackDeployRequest = {}): Promise<readonly string[]> {
+  return (await cluster.admin.deploy(file, { ...options, DryRun: true })).Warnings;
+}
+
+async function rollBack(options = {}): Promise<StackDeployResponse> {
+  const response = await cluster.admin.rollBack(options);
+  await cluster.finish();
+  return response;
+}
+
+test("gives a deploy, a rollback and their dry runs the same warnings between the same two states", async () => {
+  const optional = (...options: readonly string[]) => fc.constantFrom("", ...options);
+  const service = (key: string) =>
+    fc
+      .tuple(
+        optional("image=app:2", "replicas=2", "env=A=1"),
+        optional(`volume=${key}_old:/data`, `volume=${key}_new:/data`, "volume=shared:/files"),
+        optional(route(key), route(`${key}2`), `${route(key)} skein.http.allow=10.0.0.0/8`),
+        optional("skein.release.command=migrate"),
+        optional("secret=shop_key"),
+      )
+      .map((options) =>
+        [...options, ...(options[1] === "" || options[0] !== "" ? [] : ["skein.standby=1h"])].join(" "),
+      );
+  const revision = fc.record({
+    file: fc.record({ web: service("web"), db: service("db"), api: service("api") }, { requiredKeys: ["web"] }),
+    content: fc.constantFrom("one", "two"),
+  });
+  const seen: string[] = [];
+  const property = fc.asyncProperty(
+    revision,
+    revision,
+    optional("replicas=3", "env=FIX=1"),
+    async (first, second, hotfix) => {
+      const deploy = ({ file, content }: typeof first, DryRun = false) =>
+        cluster.deploy(file, { Prune: true, DryRun, Secrets: [cluster.admin.toFile("shop_key", content)] });
+      const results: (readonly string[])[] = [];
+      for (const send of [
+        (DryRun: boolean) => deploy(first, DryRun),
+        (DryRun: boolean) => rollBack({ To: 1, DryRun }),
+      ]) {
+        cluster = new StackCluster();
+        for (const each of [first, second]) await deploy(each);
+        if (hotfix !== "") cluster.updateService("web", hotfix);
+        await cluster.wait(10);
+        const [dry, real] = [await send(true), await send(false)];
+        expect([dry.Warnings, dry.Confirmations]).toEqual([real.Warnings, real.Confirmations]);
+        results.push([
+          ...real.Warnings.filter((text) => real.Notes?.includes(text) !== true),
+          ...(real.Confirmations ?? []),
+        ]);
+      }
+      expect(results[1]).toEqual(results[0]);
+      seen.push(...(results[0] ?? []));
+    },
+  );
+  await fc.assert(property, { numRuns: Number(process.env["RUNS"] ?? 40), seed: Number(process.env["SEED"] ?? 1) });
+  for (const text of [
+    "older data",
+    "is removed",
+    "Removing route",
+    "standby",
+    "restriction",
+    "older content",
+    "manual",
+  ])
+    expect(seen.join("\n")).toContain(text);
+});
+
+describe("data", () => {
+  test.each<[string, StackFile, StackFile, RegExp, boolean]>([
+    ["another volume", { db: pg("old") }, { db: pg("new") }, /mounts old, and starts on .* of new/, true],
+    ["another volume at another path", { db: pg("old") }, { db: "volume=new:/pg" }, /old.* new at \/pg/, true],
+    ["another host directory", { db: pg("/old") }, { db: pg("/new") }, /mounts \/old.* of \/new/, true],
+    ["a renamed service and volume", { db: pg("old") }, { pg: pg("new") }, /shop_pg .*old.* of new/, true],
+    ["an unmounted volume", { db: pg("old") }, { db: "" }, /shop_db no longer mounts old/, true],
+    [
+      "a volume that only a sidecar keeps",
+      { db: pg("old"), dump: "volume=old:/a" },
+      { db: "", dump: "volume=old:/a" },
+      /mounts old/,
+      true,
+    ],
+    ["a removed service", { db: pg("old"), web: "" }, { web: "" }, /shop_db is removed.*mounts old/, false],
+  ])("is named for %s", async (_, before, after, pattern, isConfirmed) => {
+    await cluster.deploy(before);
+    const { Warnings, Confirmations = [] } = await cluster.deploy(after, { Prune: true });
+    expect([Warnings, Confirmations]).toEqual([[expect.stringMatching(pattern)], isConfirmed ? Warnings : []]);
+  });
+
+  test("is reported once when two new services share a database directory", async () => {
+    expect(await preview({ one: pg("data"), two: pg("data") })).toEqual([expect.stringContaining("can both write")]);
+  });
+});
+
+test.each<[string, StackFile, StackFile]>([
+  ["a renamed routed service", { old: route("a") }, { new: route("a") }],
+  ["two services that swap their hosts", { a: route("a"), b: route("b") }, { a: route("b"), b: route("a") }],
+  ["a database that moves to an earlier service", { a: "", b: pg("data") }, { a: pg("data"), b: "" }],
+  [
+    "a risky service that stays as it is",
+    { db: `${pg("data")} skein.standby=1h`, web: "" },
+    { db: `${pg("data")} skein.standby=1h`, web: "image=web:2" },
+  ],
+])("does not warn about %s, in either direction", async (_, before, after) => {
+  await cluster.deploy(before);
+  expect([(await cluster.deploy(after, { Prune: true })).Warnings, (await rollBack()).Warnings]).toEqual([[], []]);
+});
+
+describe("manual change", () => {
+  test("is named only as far as the deploy overwrites it, and without its value", async () => {
+    await cluster.deploy({ web: "env=A=1" });
+    cluster.updateService("web", "env=A=1,KEPT=1,LOST=hunter2", "replicas=3");
+    const warnings = await preview({ web: "image=web:2 env=A=2,KEPT=1" });
+    expect(warnings).toEqual([expect.stringContaining("service shop_web (env LOST, replicas 3 → 1).")]);
+  });
+
+  test("is named again after a failed atomic deploy has kept it", async () => {
+    await cluster.deploy({ web: "" });
+    cluster.updateService("web", "env=FIX=1", "replicas=3");
+    await cluster.wait(10);
+    await cluster.deploy({ web: "image=web:bad" }, { Atomic: true });
+    expect(await preview({ web: "image=web:2" })).toEqual([expect.stringContaining("(env FIX, replicas 3 → 1)")]);
+  });
+
+  test("is not the spec of a failed deploy", async () => {
+    for (const web of ["", "image=web:bad replicas=2"]) await cluster.deploy({ web });
+    expect(await preview({ web: "image=web:2" })).toEqual([]);
+  });
+
+  test("of an autoscaled count stays until the file has another count", async () => {
+    const deploy = async (options: string) => {
+      const { Warnings } = await cluster.deploy({ web: `skein.autoscale=1..9 ${options}` });
+      return [cluster.getService("web").spec.Mode.Replicated?.Replicas, ...Warnings];
+    };
+    await deploy("replicas=2");
+    for (const count of [5, 4]) cluster.updateService("web", `replicas=${count}`);
+    expect([await deploy("replicas=2"), await deploy("replicas=2 image=web:2"), await deploy("replicas=3")]).toEqual([
+      [4],
+      [4],
+      [3],
+    ]);
+  });
+
+  test("does not hide that the default rollback also undoes the last deploy", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+    cluster.updateService("web", "env=FIX=1");
+    expect((await rollBack()).Notes).toEqual([expect.stringMatching(/undoes revision 2 too.*--to 2 shop/)]);
+  });
+});
+
+test("names a service when it leaves the file, unless its profile is only inactive", async () => {
+  await cluster.deploy({ old: "", debug: "" });
+  const options = { Keep: { Services: ["shop_debug"] } };
+  expect((await cluster.deploy({ new: "" }, options)).Warnings).toEqual([
+    expect.stringContaining("shop_old is no longer in the file"),
+  ]);
+  expect(await preview({ new: "image=new:2" }, options)).toEqual([]);
+});
+
+test.each([route("a"), `${route("a")} skein.http.path=/api skein.http.tls=internal`])(
+  "rejects the conflicting route %s before anything changes",
+  async (options) => {
+    await cluster.deploy({ old: route("a") });
+    const { index } = cluster.world.state;
+    await expect(cluster.admin.deploy({ new: options })).rejects.toThrow(/shop_new: .*--prune to remove shop_old/);
+    expect(cluster.world.state.index).toBe(index);
+  },
+);
+
+describe("history", () => {
+  const deployTag = (tag: string | number, Atomic = false) =>
+    cluster.deploy({ api: "", web: `image=web:${tag}` }, { Atomic, Message: `v${tag}` });
+
+  test("points each rollback at the deploy, and keeps that deploy", async () => {
+    await deployTag(1);
+    for (let tag = 2; tag < 9; tag += 1) {
+      await deployTag(tag);
+      expect(await rollBack()).toMatchObject({ RollbackTo: 1, Warnings: [] });
+    }
+    for (let count = 0; count < 6; count += 1) await deployTag("bad", true);
+    const history = await cluster.admin.listRevisions();
+    expect([history.length, history[0]?.Number]).toEqual([10, 1]);
+    expect(history.filter(({ Running }) => Running?.length)).toMatchObject([
+      { Number: 27, RollbackTo: 1, Origin: { Number: 1, Message: "v1" }, Images: { shop_web: "web:1" } },
+    ]);
+  });
+
+  test("gives an import its changes, and the message of its deploy", async () => {
+    await deployTag(1);
+    cluster.updateService("api", "env=FIX=1");
+    await cluster.wait(10);
+    await deployTag("bad", true);
+    const Origin = { Message: "v1" };
+    expect(await cluster.admin.listRevisions()).toMatchObject([{}, { Changed: ["shop_api"], Origin }, {}, { Origin }]);
+  });
+
+  test("shows which services a failed deploy has reached", async () => {
+    await cluster.deploy({ api: "", web: "after=api" });
+    await cluster.deploy({ api: "image=api:missing", web: "after=api image=web:2" });
+    expect(await cluster.admin.listRevisions()).toMatchObject([
+      { Running: ["shop_web"] },
+      { Changed: ["shop_api"], Running: ["shop_api"] },
+    ]);
+  });
+
+  test("makes a rollback ask before it restores a version that was rolled back", async () => {
+    for (const tag of [1, 2]) await deployTag(tag);
+    const responses = [await rollBack(), await rollBack()];
+    expect(responses.map(({ RollbackTo, Confirmations }) => [RollbackTo, Confirmations])).toEqual([
+      [1, undefined],
+      [2, [expect.stringContaining("revision 2, which revision 3 has rolled back")]],
+    ]);
+  });
+
+  test("shows a revision's values to a deployer, but not to a viewer or to another stack", async () => {
+    await cluster.deploy({ web: "env=PASSWORD=hunter2" });
+    const read = async (caller: typeof deployer) =>
+      JSON.stringify(
+        await new StackClient(cluster.world, caller).send<StackRevisionSpecs>("revisions/:number/specs", undefined, {
+          number: "1",
+        }),
+      );
+    expect(await read(deployer)).toContain("hunter2");
+    expect(await read({ name: "eve", role: "view" })).toMatch(/^(?!.*hunter2).*PASSWORD/);
+    await expect(read({ ...deployer, stacks: ["blog"] })).rejects.toMatchObject({ http: 404 });
+  });
+});
