@@ -133,6 +133,7 @@ describe("stack deploy", () => {
     expect((await deploy("--dry-run")).stdout).toMatch(/^keep +image shop_web:latest\nkeep +service shop_web$/m);
     docker.setImage(["base", "v2"]);
     expect((await deploy("--dry-run")).stdout).toMatch(/^create +image .* 1 of 2 layers\nrestart +service shop_web/m);
+    expect(await deploy("--dry-run", "--strict")).toMatchObject({ exitCode: 0 });
     expect(store.uploads).not.toContain("v2");
   });
 

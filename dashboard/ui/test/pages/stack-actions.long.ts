@@ -49,7 +49,7 @@ test("asks for a mounted file, and uploads it once the user has added it", async
     .toMatchObject({ Configs: [{ File: { Name: "/site.conf" } }] });
 });
 
-test("finishes a deploy without its page, lists it in the history, and rolls it back", async () => {
+test("finishes a deploy without its page, lists it in the history, rolls it back, and opens it", async () => {
   const getImage = () => planned.rows.serviceByName("shop_web")?.spec.TaskTemplate.ContainerSpec.Image;
   const finish = (): void => planned.play(...Array(4).fill(["work", "wait 10000"]).flat());
   await planned.deployShop();
@@ -71,6 +71,17 @@ test("finishes a deploy without its page, lists it in the history, and rolls it 
   await user.press("Roll back", dialog);
   await newest.getByText("rollback to revision 1").waitFor();
   expect(getImage()).toContain("web:1.4");
+  finish();
+  await newest.getByText("running", { exact: true }).waitFor();
+  await page.getByRole("link", { name: "Revision 2" }).click();
+  await page.getByRole("region", { name: "Changes" }).locator("ins", { hasText: "web:1.5" }).waitFor();
+  await page.getByRole("region", { name: "Images" }).getByText("web:1.5").waitFor();
+  await page.getByRole("region", { name: "Log" }).getByText("Updating service shop_web").waitFor();
+  await page.getByText("Duration").waitFor();
+  expect(await user.findAxeViolations()).toEqual([]);
+  await user.press("Edit and deploy");
+  expect(await user.plan()).toContainEqual(expect.stringMatching(/^restart service shop_web.*web:1\.5/s));
+  await page.goto(new URL("/stacks/shop/history", page.url()).href);
   cluster.endpoint.caller = { name: "eve", role: "view" };
   await page.reload();
   await newest.waitFor();

@@ -1,4 +1,5 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
+import { getCoveringWildcard } from "../../../../model/http/claims.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
@@ -64,12 +65,10 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
   // A deployer must not get the registry credentials that another user has sent.
   const mayUseAuth =
     actor.author.caller === undefined || (revision.by !== undefined && revision.by === actor.author.by);
-  const routed = entries
-    .map((entry) => getSpec(draft, entry))
-    .filter((spec) => getServiceSettings(spec).routes.length > 0);
+  const listSharers = createHostIndex(entries.map((entry) => getSpec(draft, entry)));
   const services = entries.map((entry): RequestedService => {
     const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
-    const { spec, warning } = checkAccess(draft, service.spec, routed, request);
+    const { spec, warning } = checkAccess(draft, service.spec, listSharers, request);
     if (warning !== undefined) notes.push(`service ${entry.name}: ${warning}`);
     if (!runsOnDeploy(spec) || findStackService(draft, stack, entry.name) !== undefined) return { ...service, spec };
     notes.push(describeSkippedJob(entry.name, "start"));
@@ -191,16 +190,35 @@ function checkFiles(draft: Draft, spec: ServiceSpec, { revision }: Deploy): read
   });
 }
 
+/** Returns the other specs whose routes match a host of the restored or the current spec. */
+type HostIndex = (restored: ServiceSpec, current: ServiceSpec) => readonly ServiceSpec[];
+
+function createHostIndex(specs: readonly ServiceSpec[]): HostIndex {
+  const uses = Map.groupBy(
+    specs.flatMap((spec) => listHosts(spec).map((host) => ({ host, spec }))),
+    ({ host }) => host,
+  );
+  return (restored, current) => {
+    const hosts = [restored, current].flatMap(listHosts).flatMap((host) => [host, getCoveringWildcard(host) ?? host]);
+    const sharers = new Set(hosts.flatMap((host) => uses.get(host) ?? []).map(({ spec }) => spec));
+    return [...sharers].filter((spec) => spec !== restored);
+  };
+}
+
+function listHosts(spec: ServiceSpec): readonly string[] {
+  return getServiceSettings(spec).routes.flatMap(({ hosts }) => hosts);
+}
+
 /** Like the automatic rollback of a service, that of a stack does not make a protected URL public. */
 function checkAccess(
   draft: Draft,
   spec: ServiceSpec,
-  routed: readonly ServiceSpec[],
+  listSharers: HostIndex,
   { id, isAutomatic }: RollbackRequest,
 ): { readonly spec: ServiceSpec; readonly warning?: string } {
   const current = findStackService(draft, id, spec.Name)?.spec;
-  if (current === undefined || !routed.includes(spec) || isOnSpec(draft, current, spec)) return { spec };
-  const others = routed.filter((other) => other !== spec).map(({ Labels }) => Labels);
+  if (current === undefined || listHosts(spec).length === 0 || isOnSpec(draft, current, spec)) return { spec };
+  const others = listSharers(spec, current).map(({ Labels }) => Labels);
   const { labels, keptLabels } = keepAccessRestrictions(spec.Labels, current.Labels, others);
   if (keptLabels.length === 0) return { spec };
   if (isAutomatic === true) return { spec: { ...spec, Labels: labels }, warning: describeKeptAccess(keptLabels) };
