@@ -26,6 +26,7 @@ import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
 import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
 import { getRows } from "./leader.ts";
+import { checkMembers } from "./members/member-invariants.ts";
 import { checkMinAvailable } from "./min-available-invariant.ts";
 import { RebootInvariants } from "./reboots/reboot-invariants.ts";
 import { Storage } from "./storage/storage.ts";
@@ -52,6 +53,7 @@ export class ClusterSimulation {
   readonly #faults: NodeFaults;
   readonly #faultInvariants: FaultInvariants;
   readonly #rebootInvariants: RebootInvariants;
+  readonly #reached: Set<string> | undefined;
   #hasLeader = true;
   /** The last backup of the cluster state. */
   #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
@@ -64,6 +66,7 @@ export class ClusterSimulation {
   constructor(options: SimulationOptions) {
     this.#script = new ScenarioRunner(options);
     this.#world = this.#script.world;
+    this.#reached = options.reached;
     this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
     this.#faults = new NodeFaults(this.#world);
     this.#faultInvariants = new FaultInvariants(this.#faults, options.reached);
@@ -148,6 +151,10 @@ export class ClusterSimulation {
     fault: (_, random) => {
       for (const worker of this.#workers.values()) if (random.chance(0.4)) worker.fault(random);
       this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
+    },
+    probe: (_, random) => {
+      for (const worker of this.#workers.values()) worker.probe(random);
+      this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, undefined)));
     },
     work: () => this.#work(),
     wait: (ms) => this.#wait(Number(ms)),
@@ -439,6 +446,7 @@ export class ClusterSimulation {
     checkEntry(this.#world, changes);
     this.#faultInvariants.checkEntry(this.#world.state, changes);
     checkMinAvailable(this.#world.state, changes);
+    checkMembers(this.#world.state, changes, this.#reached);
     // The storage invariants replace the rule that a slot never leaves its node.
     if (this.#storage === undefined) this.#extensions.check(this.#world, changes);
     else this.#storage.checkEntry(changes);

@@ -1,0 +1,46 @@
+import type { Random } from "../../../raft/test/random.ts";
+import { generateStorageOperations } from "../storage/histories.ts";
+
+const hostname = "hostname=pg-{{.Task.Slot}}";
+const checks = "skein.ready.tcp=1 skein.primary.tcp=2";
+const updateOptions = ["", "", "parallel=0", "parallel=2", "parallel=1", "delay=700", "onfail=rollback", "monitor=0"];
+
+/** Generates planned operations and faults for a set of members, and for a stateless service with a `ready` check. */
+export function generateMemberOperations(random: Random): readonly string[] {
+  const replicas = random.chance(0.7) ? 3 : 5;
+  const nodes = ["m1", ...Array.from({ length: replicas - random.below(2) }, (_, index) => `w${index + 1}`)];
+  const pickNode = (): string => random.pick(nodes) ?? "m1";
+  const pickSeed = (): number => random.below(1_000_000);
+  const pickService = (): string => (random.chance(0.8) ? "a" : "b");
+  const operations: readonly (readonly [weight: number, generate: () => string])[] = [
+    [5, () => `update ${pickService()} image=x:${random.below(9)} ${random.pick(updateOptions)}`.trim()],
+    [2, () => `${random.pick(["rollback", "restart", "rebalance"])} ${pickService()}`],
+    [2, () => `availability ${pickNode()} drain`],
+    [3, () => `availability ${pickNode()} active`],
+    [2, () => `${random.pick(["kill", "crash", "reboot"])} ${pickNode()}`],
+    [3, () => `revive ${pickNode()}`],
+    [1, () => random.pick(["leader", "unknown", `fault ${pickSeed()}`]) ?? "leader"],
+    [7, () => `probe ${pickSeed()}`],
+    [9, () => `busy ${pickSeed()}`],
+    [3, () => "work"],
+    [4, () => `wait ${random.pick([700, 5_000, 61_000])}`],
+  ];
+  const weighted = operations.flatMap(([weight, generate]) => Array.from({ length: weight }, () => generate));
+  return [
+    ...nodes.slice(1).map((name) => `join ${name}`),
+    "network back",
+    `create a replicas=${replicas} max=1 ${hostname} volume=pg-{{.Task.Slot}}:/data network=back port=80:80 ${checks}`,
+    `create b replicas=2 network=back skein.ready.tcp=1 order=${random.pick(["start-first", "stop-first"])}`,
+    "work",
+    ...Array.from({ length: 15 + random.below(25) }, () => random.pick(weighted)?.() ?? "work"),
+    ...(random.chance(0.7) ? ["heal"] : []),
+  ];
+}
+
+/** Turns the sharded service of a storage history into a set of members, which adds moves and backups. */
+export function generateMemberStorageOperations(random: Random): readonly string[] {
+  return generateStorageOperations(random).flatMap((line) => [
+    line.includes("shop_shard{{") ? `${line.replace(/ skein\.min-available=\S+/, "")} ${hostname} ${checks}` : line,
+    ...(random.chance(0.1) ? [`probe ${random.below(1_000_000)}`] : []),
+  ]);
+}
