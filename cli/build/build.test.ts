@@ -53,6 +53,13 @@ describe("stack deploy", () => {
     expect((await deploy()).stdout).toContain("Pushed shop_web:latest to m1, w1");
   });
 
+  test("builds once for two services with the same build section", async () => {
+    const { deploy, takeBuilds, getImage } = await setUp({ web: { build: "." }, worker: { build: "." } });
+    await deploy();
+    expect(takeBuilds()).toEqual([expect.stringContaining("--tag=shop_web:latest --tag=shop_worker:latest")]);
+    expect(getImage("worker")).toBe(getImage("web")?.replace("shop_web", "shop_worker"));
+  });
+
   test("builds a shared image once, and uses it in every service that refers to it", async () => {
     const web = { build: ".", image: "app" };
     const { deploy, takeBuilds, getImage } = await setUp({ web, api: web, worker: { image: "app:latest" } });

@@ -23,7 +23,9 @@ import { findCaller } from "./viewer.ts";
 const flags = {
   ...revisionFlags,
   ...composeFlags,
-  atomic: boolFlag("Roll the whole stack back to its last successful revision if the deploy fails"),
+  atomic: boolFlag(
+    "If the deploy fails, restore the stack's previous state, except that a healthy service with data keeps its new image",
+  ),
   "no-build": boolFlag("Do not build images; use previously pushed images or pull them from a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
   "resolve-image": stringFlag(

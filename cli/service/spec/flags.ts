@@ -46,7 +46,9 @@ const updateConfigFlags = {
   "rollback-monitor": durationFlag("Duration after each task rollback to monitor for failure (default 5s)"),
   "rollback-failure-action": stringFlag('Action on rollback failure ("pause", "continue") (default "pause")'),
   "rollback-max-failure-ratio": floatFlag("Failure rate to tolerate during a rollback (default 0)"),
-  "rollback-order": stringFlag('Rollback order ("start-first", "stop-first") (default "stop-first")'),
+  "rollback-order": stringFlag(
+    'Rollback order ("start-first", "stop-first") (default: the update order, if no other --rollback-* flag is set)',
+  ),
 };
 
 /** The flags that are common to `service create` and `service update`. */
