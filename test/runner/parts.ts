@@ -57,6 +57,7 @@ const soakParts = [
     [
       "test/model/model.test.ts",
       "test/model/faults/faults.test.ts",
+      "test/model/members/members.test.ts",
       "test/model/storage/copies.test.ts",
       "test/model/stacks/stacks.test.ts",
       "test/model/generations/generations.test.ts",
