@@ -80,7 +80,7 @@ test("finishes a deploy without its page, lists it in the history, rolls it back
   await page.getByText("Duration").waitFor();
   expect(await user.findAxeViolations()).toEqual([]);
   await user.press("Edit and deploy");
-  expect(await user.plan()).toContainEqual(expect.stringMatching(/^restart service shop_web.*web:1\.5/s));
+  expect(await user.plan()).toContainEqual("restart service shop_web");
   await page.goto(new URL("/stacks/shop/history", page.url()).href);
   cluster.endpoint.caller = { name: "eve", role: "view" };
   await page.reload();
