@@ -27,6 +27,7 @@ import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
 import { findEviction } from "./eviction.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
+import { describeUnusableLog, formatRejoinMessage, setRaftLogAside } from "./unusable-log.ts";
 import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
 
 export interface MemberOptions {
@@ -71,6 +72,7 @@ export class Member {
   #managerStopped = new AbortController();
   #worker: WorkerHandle | undefined;
   #workerStorage: WorkerStorage | undefined;
+  #rejoinMessage: string | undefined;
 
   /** `leader` is the address of the last known leader, if any. */
   constructor(identity: Identity, options: MemberOptions, leader?: string) {
@@ -142,6 +144,11 @@ export class Member {
     return this.#manager;
   }
 
+  /** Explains why the manager is not running, while it waits to replace an outdated or corrupt Raft log. */
+  get rejoinMessage(): string | undefined {
+    return this.#rejoinMessage;
+  }
+
   /** Writes the identity to disk. */
   async save(): Promise<void> {
     await this.#identity.update((identity) => identity);
@@ -151,7 +158,9 @@ export class Member {
   async run(): Promise<void> {
     if (this.identity.role === "manager" && this.#manager === undefined) {
       await this.#replaceRaftIdIfLogMissing();
-      await this.startManager({ bootstrap: false, waitsForAddress: true });
+      await this.startManager({ bootstrap: false, waitsForAddress: true }).catch((error: unknown) => {
+        if (!this.#rejoinIfLogUnusable(error)) throw error;
+      });
     }
     // Check before the worker starts, so that a single server's tasks start on its new address.
     await this.addresses.check();
@@ -224,7 +233,9 @@ export class Member {
       random,
       log: (level, message, fields) => log.write(level, message, fields),
       handle,
-      onFatal,
+      onFatal: (error) => {
+        if (!this.#rejoinIfLogUnusable(error)) onFatal(error);
+      },
       onRemoved: () => {
         this.#roles.record({ kind: "removedFromRaft" });
         this.#roles.reconcile();
@@ -309,6 +320,8 @@ export class Member {
       return { ...identity, ...raft, managers, lock: { ...lock, ...exposedCertificateField } };
     });
     await this.#applyRaftKey();
+    // The old log is encrypted with a key that was stored in plaintext.
+    if (isEnablingAutolock) await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
     if (this.#worker !== undefined && this.#workerStorage !== this.#desiredWorkerStorage()) {
       await this.#worker.stop();
       if (!this.#stopped.signal.aborted) await this.#startWorker();
@@ -387,10 +400,33 @@ export class Member {
     }
   }
 
+  /** Stops the manager if the error means that its log cannot be used. The role reconciler then promotes the node again. */
+  #rejoinIfLogUnusable(error: unknown): boolean {
+    const cause = describeUnusableLog(error);
+    if (cause === undefined) return false;
+    this.#rejoinMessage = formatRejoinMessage(cause);
+    this.#options.log.error(this.#rejoinMessage);
+    this.#runInBackground("stop the manager", async () => {
+      await this.certificates.runExclusive(() => this.#stopManager());
+      this.#roles.restartJoin();
+      this.#roles.reconcile();
+    });
+    return true;
+  }
+
   async #promote(issued: IssuedIdentity): Promise<void> {
+    const { stateDir, log } = this.#options;
+    const { raft } = this.identity;
     await this.#stopManager();
+    if (this.#rejoinMessage !== undefined) {
+      const oldLog = await setRaftLogAside(stateDir);
+      this.#rejoinMessage = undefined;
+      log.warn("rejoining the managers as a new Raft member", { oldLog });
+    }
     await this.#removeRaftLog();
-    await this.certificates.install(issued, newRaftIdentity());
+    // Keep the previous key, so that an old log can still be read.
+    const keys = raft === undefined ? {} : { olderKeys: withNewRaftKey(raft).olderKeys ?? [] };
+    await this.certificates.install(issued, { ...newRaftIdentity(), ...keys });
     await this.startManager({ bootstrap: false });
   }
 
@@ -402,6 +438,8 @@ export class Member {
     const { lock, managers } = this.identity;
     if (lock !== undefined) await this.lockWith({ ...lock, unlockKeys: [] }, managers);
     await this.#removeRaftLog();
+    await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
+    this.#rejoinMessage = undefined;
   }
 
   async #stopManager(): Promise<void> {

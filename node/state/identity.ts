@@ -113,6 +113,8 @@ function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
 export function getStatePaths(stateDir: string): {
   readonly identity: string;
   readonly raft: string;
+  /** The last outdated or corrupt Raft log that this manager has replaced. Skein never reads it. */
+  readonly oldRaft: string;
   readonly worker: string;
   /** The worker's previous directory. It exists only while the worker state is being moved between disk and memory. */
   readonly formerWorker: string;
@@ -126,6 +128,7 @@ export function getStatePaths(stateDir: string): {
   return {
     identity: path("identity.json"),
     raft: path("raft"),
+    oldRaft: path("raft.old"),
     worker: path("worker"),
     formerWorker: path("worker.former"),
     network: path("network"),
@@ -187,7 +190,7 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
  * interrupted `swarm leave` can be repeated.
  */
 export async function removeState(stateDir: string): Promise<void> {
-  const { identity, raft, worker, formerWorker, images, quorumAlert } = getStatePaths(stateDir);
+  const { identity, raft, oldRaft, worker, formerWorker, images, quorumAlert } = getStatePaths(stateDir);
   const workerPaths = [
     join(images, "blobs"),
     join(images, "tmp"),
@@ -204,7 +207,7 @@ export async function removeState(stateDir: string): Promise<void> {
     .then(() => syncDirectory(stateDir))
     .catch(() => undefined); // The rename fails if the log does not exist, or if the disk has no space for the new name. In that case, the log is deleted under its original name.
   // A crash may have left a temporary identity file behind. Remove that file too, because it contains a private key.
-  for (const path of [removedRaft, raft, quorumAlert, ...workerPaths, getTemporaryPath(identity), identity])
+  for (const path of [removedRaft, raft, oldRaft, quorumAlert, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
   // The directory may be missing, or may be the mount point of a separate disk.
   await rmdir(images).catch(() => undefined);

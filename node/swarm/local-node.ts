@@ -142,10 +142,11 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind === "changing") return { local: "pending", ...inactiveState };
     if (membership.kind === "locked")
       return { local: "locked", ...inactiveState, ...buildLockedState(membership.identity) };
-    const { identity, manager, certificates } = membership.member;
+    const { identity, manager, certificates, rejoinMessage } = membership.member;
     const { isExpired } = certificates;
     return {
       local: isExpired ? "error" : membership.ready ? "active" : "pending",
+      ...(rejoinMessage !== undefined && { error: rejoinMessage }),
       ...(isExpired ? { error: certificates.expiryMessage } : {}),
       role: identity.role,
       nodeId: identity.nodeId,
@@ -342,6 +343,8 @@ export class SwarmNode implements NodeBackend {
     if (membership.member.certificates.isExpired)
       throw new SkeinError("UNAVAILABLE", { reason: membership.member.certificates.expiryMessage });
     if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
+    const { rejoinMessage } = membership.member;
+    if (rejoinMessage !== undefined) throw new SkeinError("UNAVAILABLE", { reason: rejoinMessage });
     if (membership.member.manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
     const { manager, addresses } = membership.member;
     return await manager.access(signal).catch((error: unknown) => Promise.reject(addresses.explain(error)));

@@ -7,6 +7,7 @@ import { Listeners, Mutex, rejectInNextIteration } from "../async.ts";
 import {
   ChangeInvalidError,
   ChangePendingError,
+  DamagedError,
   DiskFullError,
   LogOutdatedError,
   NotLeaderError,
@@ -84,6 +85,8 @@ export class Driver implements RaftNode {
   readonly #hungDisk = new HungDiskDetector();
   #isStopped = false;
   #hasSkippedTerms = false;
+  /** Set after a fatal error that the process can survive by replacing this member. `stop` then closes the log. */
+  #mustCloseDisk = false;
   readonly #stopController = new AbortController();
   readonly stopping: AbortSignal = this.#stopController.signal;
 
@@ -241,8 +244,9 @@ export class Driver implements RaftNode {
   }
 
   async stop(): Promise<void> {
-    if (this.#isStopped) return;
-    this.#halt(new StoppedError());
+    if (this.#isStopped && !this.#mustCloseDisk) return;
+    this.#mustCloseDisk = false;
+    if (!this.#isStopped) this.#halt(new StoppedError());
     await this.#snapshotManager.idle();
     await this.#disk.close();
   }
@@ -492,6 +496,7 @@ export class Driver implements RaftNode {
       error: cause.message,
     });
     this.#halt(new OutcomeUnknownError(cause.message));
+    this.#mustCloseDisk = cause instanceof LogOutdatedError || cause instanceof DamagedError;
     this.settings.onFatal(cause);
   }
 

@@ -1,0 +1,34 @@
+import { rename, rm } from "node:fs/promises";
+import { syncDirectory } from "../../base/io/durable-directory.ts";
+import { DamagedError, LogOutdatedError } from "../../raft/io/errors.ts";
+import { getStatePaths } from "../state/identity.ts";
+
+/*
+ * A manager whose Raft log is outdated or corrupt has lost votes and acknowledgements, so it must not use its Raft ID
+ * again. It stops, and rejoins like a newly promoted node. A promotion starts with a certificate that the leader must
+ * commit, so the log stays in place until the other managers have proved that they have a quorum.
+ */
+
+/** Returns undefined if the error has another cause. */
+export function describeUnusableLog(error: unknown): string | undefined {
+  if (error instanceof LogOutdatedError)
+    return "its Raft log is older than what it has acknowledged, probably because its disk was restored from a snapshot";
+  return error instanceof DamagedError ? `its Raft log is corrupt (${error.file}, byte ${error.offset})` : undefined;
+}
+
+export function formatRejoinMessage(cause: string): string {
+  return (
+    `This manager has stopped, because ${cause}. It rejoins automatically when the other managers have a quorum. ` +
+    'If they cannot form one, run "skein swarm init --force-new-cluster" on one of them, or "skein swarm failover" on a ' +
+    'manager without a vote. If there is no other manager, run "skein swarm leave --force" and restore a backup.'
+  );
+}
+
+/** Moves the log aside, where it replaces any log from an earlier rejoin. Returns the new path. */
+export async function setRaftLogAside(stateDir: string): Promise<string> {
+  const { raft, oldRaft } = getStatePaths(stateDir);
+  await rm(oldRaft, { recursive: true, force: true });
+  await rename(raft, oldRaft);
+  await syncDirectory(stateDir);
+  return oldRaft;
+}
