@@ -15,7 +15,17 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
       "If the other managers have removed this node, that copy is outdated: leave with `--force`, and join again. ";
     return unavailableError(`${intro}${noLeaderMessage}${outro}`);
   }
-  const voters = manager.raft.status().members.filter((member) => !member.learner);
+  const { id: selfId, members } = manager.raft.status();
+  const voters = members.filter((member) => !member.learner);
+  if (voters.length === 1 && members.length > 1) {
+    const effect =
+      voters[0]?.id === selfId
+        ? "It is the only manager with a vote, so the swarm would lose quorum."
+        : "It has no vote, so the swarm keeps its quorum.";
+    return unavailableError(
+      `${intro}${effect} Run \`docker node demote\` first, or use \`--force\` to ignore this message.`,
+    );
+  }
   // Read the disk status from the stored nodes, because a Raft follower cannot see that another manager's disk is full.
   const nodesWithFullDisk = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const hasFullDisk = (id: number): boolean => nodesWithFullDisk.some((node) => node.manager?.raftId === id);

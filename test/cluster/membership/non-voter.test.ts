@@ -68,6 +68,8 @@ test("moves the vote and the leadership with node promote --no-vote, and with th
 test("demotes and removes a non-voter that is down", async () => {
   const [first, second] = await startPair(cluster);
   const id = getId(second);
+  expect((await first.request("POST", "/swarm/leave")).body.message).toContain("the only manager with a vote");
+  expect((await second.request("POST", "/swarm/leave")).body.message).toContain("keeps its quorum");
   await second.stop();
   expect((await updateNode(first, id, { Role: "worker" })).status).toBe(200);
   await waitForVotes(first, [first]);

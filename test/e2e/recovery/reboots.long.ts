@@ -1,5 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { docker, engine, eventually, fetchFromClient, lab, measureSeconds, splitLines } from "../harness/cluster.ts";
+import {
+  docker,
+  engine,
+  eventually,
+  fetchFromClient,
+  lab,
+  measureSeconds,
+  skein,
+  splitLines,
+} from "../harness/cluster.ts";
 import { interruptions, stopEngine } from "../harness/reboot.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 import { previousSkeind } from "../upgrade/previous-version.ts";
@@ -163,5 +172,57 @@ describe("two nodes", () => {
     await lab.start("w1");
     expect(await untilRunning("w1", "db")).not.toBe(container);
     await untilReady("db");
+  });
+});
+
+describe("a manager without a vote while the leader is off", () => {
+  const untilServed = () =>
+    eventually("the page over HTTPS", async () => {
+      const target = `shop.test:443:${lab.host("w1").address}`;
+      const curl = ["curl", "-fsk", "--max-time", "3", "--noproxy", "*", "--resolve", target, "https://shop.test/"];
+      return (await lab.exec("client", curl)).stdout === "ok\n";
+    });
+  let fenced: string;
+
+  beforeAll(async () => {
+    await startSmallLab(lab, 1, 1);
+    await docker("m1", "node", "update", "--label-add", "skein.voter=false", "--role", "manager", "w1");
+    await eventually("w1 to have no vote", async () =>
+      (await skein("m1", "node", "ls")).includes("Reachable (no vote)"),
+    );
+    await docker("m1", "network", "create", "-d", "overlay", "back");
+    await docker("m1", "secret", "create", "key", import.meta.filename);
+    const common = "--constraint node.hostname==w1 --network back --secret key";
+    const route = "--label skein.http.host=shop.test --label skein.http.port=80 --label skein.http.tls=internal";
+    const readSecret = "rm -f /tmp/index.html; test -s /run/secrets/key || exit";
+    await create("db", `${common} --mount src=db,dst=/tmp`, `${readSecret}; echo ok >/tmp/index.html; ${serve}`);
+    await create(
+      "web",
+      `${common} ${route}`,
+      `${readSecret}; until wget -qO /tmp/index.html db; do sleep 0.2; done; ${serve}`,
+    );
+    await create("fenced", `${common} --label skein.on-lost=fence`, `${readSecret}; ${serve}`);
+    fenced = await untilRunning("w1", "fenced");
+    await untilServed();
+    // The worker saves its state shortly after each change, and at the latest when it stops.
+    await lab.stopAgent("w1");
+    await lab.start("w1");
+    await untilServed();
+    await lab.kill("m1");
+  });
+
+  test.each(["a clean reboot", "a power cut"] as const)(
+    "serves HTTPS from tasks with secrets after %s",
+    async (name) => {
+      await interruptions[name]("w1");
+      await lab.start("w1");
+      await untilServed();
+      expect(await findRunning("w1", "fenced")).toBe("");
+    },
+  );
+
+  test("lets an operator start a task that may have been replaced", async () => {
+    await eventually("docker start to work", async () => (await engine("w1", "start", fenced).catch(() => "")) !== "");
+    expect(await engine("w1", "exec", fenced, "head", "-c", "6", "/run/secrets/key")).toBe("import");
   });
 });
