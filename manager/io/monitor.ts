@@ -14,7 +14,10 @@ export interface ManagerMonitor {
   getPingFields(): PingResponse;
 }
 
-export type MonitorStatus = Pick<RaftStatus, "id" | "members" | "role" | "appliedIndex" | "lastEntry" | "matchIndexes">;
+export type MonitorStatus = Pick<
+  RaftStatus,
+  "id" | "conflict" | "members" | "role" | "appliedIndex" | "lastEntry" | "matchIndexes"
+>;
 
 export interface MonitorPort {
   readonly options: Pick<ManagerOptions, "clusterId" | "quorumAlertPath">;

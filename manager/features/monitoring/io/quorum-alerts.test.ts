@@ -179,3 +179,14 @@ test("sends nothing to a heartbeat URL when quorum is lost", async () => {
   await watch(300);
   expect(post).not.toHaveBeenCalled();
 });
+
+test.each([
+  ["the leader is down", {}, "has no vote, and cannot reach the leader m1"],
+  ["the leader was restored", { conflict: { outdatedId: 1, newerId: 2 } }, "m1 has an older cluster state than m2"],
+])("a manager without a vote advises a failover when %s", async (_, status, cause) => {
+  const pair = members.slice(0, 2).map((member) => ({ ...member, learner: member.id === 2 }));
+  (await start(2, now)).status = { members: pair, ...status };
+  const [message, ...others] = await watch(60);
+  for (const text of [cause, "skein swarm failover"]) expect(message).toContain(text);
+  expect(others).toEqual([]);
+});
