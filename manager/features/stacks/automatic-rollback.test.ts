@@ -53,6 +53,21 @@ describe("a service with data", () => {
     expect(cluster.runningImages).toEqual(["db:1", "web:1"]);
   });
 
+  test("keeps an upgrade that recovered after its deploy had failed", async () => {
+    const db = `image=db:2 ${data}`;
+    await cluster.deploy({ db: data, web: "" });
+    await cluster.admin.deploy({ db, web: "" });
+    await cluster.wait(1);
+    const { id: taskId, nodeId } = findTask("db");
+    const reports = [{ taskId, state: "failed", timestamp: cluster.world.now, message: "failed", exitCode: 1 }];
+    cluster.world.observe({ kind: "reports", nodeId, reports });
+    await cluster.wait(30);
+    expect([cluster.states[1], cluster.getService("db").updateStatus?.state]).toEqual(["failed", "paused"]);
+    const task = findTask("db");
+    await failAtomically({ db, web: "image=web:bad" });
+    expect([findTask("db"), cluster.runningImages]).toEqual([task, ["db:2", "web:1"]]);
+  });
+
   test("is not replaced by its older image under its previous name", async () => {
     await cluster.deploy({ db: data, web: "" });
     const file = { pg: `image=db:2 ${data}`, web: `after=pg image=web:2 ${failing}` };
