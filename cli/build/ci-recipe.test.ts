@@ -1,19 +1,29 @@
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { mediaTypes } from "../../model/image/image.ts";
 import { setUpImageTest } from "../image/test/setup.ts";
 
 test("the workflow of the shop passes --dry-run --strict for a code change", async () => {
-  const { directory, cluster, docker, run } = await setUpImageTest();
+  const { directory, cluster, docker, store, run } = await setUpImageTest();
   cpSync(join(import.meta.dirname, "../../deploy/examples/shop"), directory, { recursive: true });
   cluster.enableProxy();
-  cluster.world.mustRun({ kind: "addBackupTarget", id: "offsite", target: { url: "/backups", key: "key", credentials: {} } });
+  cluster.world.mustRun({
+    kind: "addBackupTarget",
+    id: "offsite",
+    target: { url: "/backups", key: "key", credentials: {} },
+  });
   const workflow = readFileSync(join(directory, ".github/workflows/deploy.yml"), "utf8");
   const command = /stack deploy .*/.exec(workflow)?.[0].split(" ") ?? [];
   const environment = { DB_PASSWORD: "hunter2", SHOP_HOST: "shop.test" };
   const deploy = (...flags: readonly string[]) => run([...command, "--resolve-image=never", ...flags], { environment });
   expect(await deploy("--detach")).toMatchObject({ exitCode: 0 });
   await expect.poll(() => cluster.world.state.serviceByName("shop_web"), { timeout: 30_000 }).toBeDefined();
+  // The fake store does not report the pushed image to the managers.
+  const image = { stack: "shop", digest: store.images[0]?.Digest ?? "" };
+  const content = { mediaType: mediaTypes.manifest, blobs: [], platforms: [] };
+  cluster.world.mustRun({ kind: "stageImage", ...image, content, seeds: [] });
+  cluster.world.mustRun({ kind: "tagImage", ...image, name: "shop_web:latest" });
 
   docker.setImage(["base", "v2"]);
   const stdout = expect.stringMatching(/^restart service shop_web: image /m);
