@@ -5,11 +5,13 @@ import type { Observation } from "../../model/cluster/observation.ts";
 import { checkNames } from "../../model/labels/checks.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { recordDown } from "../../model/node/flapping.ts";
+import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { redactOutput } from "../../model/task/redact-output.ts";
 import { type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
+import { withHostRecovery } from "../../model/task/host-recovery.ts";
+import { redactOutput } from "../../model/task/redact-output.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
@@ -48,12 +50,21 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
   if (JSON.stringify(next) !== JSON.stringify(node)) draft.put("node", next);
 }
 
+function isHostFault(draft: Draft, task: Task, { state, isInterrupted }: TaskReport): boolean {
+  if (isTerminal(task)) return false;
+  if (isInterrupted === true) return true;
+  const node =
+    task.nodeId !== undefined && (state === "failed" || state === "rejected") ? draft.node(task.nodeId) : undefined;
+  return node !== undefined && getExhaustedDirectories(node).length > 0;
+}
+
 function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: Instant): void {
   const stored = draft.task(received.taskId);
   if (stored === undefined || stored.nodeId !== nodeId) return;
   const report = redactChecks(draft, stored, received);
   // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
-  const task = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
+  const known = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
+  const task = isHostFault(draft, known, report) ? withHostRecovery(known, now) : known;
   if (task !== stored) draft.put("task", task);
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (report.isInterrupted === true && report.state === "starting") observeInterruption(draft, task, report, now);

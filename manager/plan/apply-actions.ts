@@ -158,6 +158,7 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
     ...(startAfter === undefined ? {} : { startAfter }),
     ...(startAfterTask === undefined ? {} : { startAfterTask }),
     ...(action.replacesLost && { replacesLost: true }),
+    ...(action.recoveryEndsAt !== undefined && { recoveryEndsAt: action.recoveryEndsAt }),
     ...(byUpdate === undefined ? {} : { byUpdate }),
     ...(replaces === undefined ? {} : { replaces }),
     ...(evacuates === undefined ? {} : { evacuates }),

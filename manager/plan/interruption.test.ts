@@ -61,3 +61,48 @@ test.each(["replicas=1", "job=1:1", "global"])(
     expect(getTask().id).not.toBe(id);
   },
 );
+
+test("uses no attempt while a dependency starts after each reboot, but does so afterwards", () => {
+  const { runner, getTask, report } = start("replicas=1 restart=on-failure:1000:1");
+  const crash = (): boolean => {
+    const { id } = getTask();
+    report({ state: "failed", exitCode: 1 });
+    const isReplaced = getTask().id !== id;
+    if (isReplaced) expect(getTask().desiredState, "the restart delay applies").toBe("ready");
+    runner.run("wait 20000");
+    report({ state: "running" });
+    return isReplaced;
+  };
+  for (let reboot = 0; reboot < 2; reboot += 1) {
+    report({ state: "starting", isInterrupted: true, isStarted: true });
+    report({ state: "running" });
+    expect([crash(), crash(), crash()]).toEqual([true, true, true]);
+    runner.run("wait 600000");
+  }
+  expect([crash(), crash()]).toEqual([true, false]);
+});
+
+test("does not fail a recent update because of the crashes after a reboot", () => {
+  const { runner, getTask, report } = start("replicas=1");
+  for (const line of ["update web image=web:2", "work", "work", "wait 20000"]) runner.run(line);
+  const getState = () => runner.world.state.serviceByName("web")?.updateStatus?.state;
+  expect(getState()).toBe("completed");
+  report({ state: "starting", isInterrupted: true, isStarted: true });
+  for (let count = 0; count < 3; count += 1) {
+    report({ state: "running" });
+    report({ state: "failed", exitCode: 1 });
+    runner.run("wait 20000");
+  }
+  expect([getState(), getTask().restart?.attempt]).toEqual(["completed", 3]);
+});
+
+test("uses no attempt on a full disk, whatever the engine's error says", () => {
+  const { runner, getTask, report } = start("replicas=1 restart=on-failure:1000:1");
+  runner.run("describe m1 full=/var/lib/docker");
+  for (let count = 0; count < 4; count += 1) {
+    const { id } = getTask();
+    report({ state: "failed", error: "chown work/work: no such file or directory" });
+    expect(getTask().id).not.toBe(id);
+    runner.run("wait 600000");
+  }
+});

@@ -2,6 +2,7 @@ import { type Instant, never } from "../../base/clock.ts";
 import { times } from "../../base/limit.ts";
 import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
 import { getRequestedService } from "../release/hold.ts";
+import { isWithinHostRecovery } from "../task/host-recovery.ts";
 import { isStartFailure } from "../task/start-failure.ts";
 import { compareByAge, isAvailable, type Task } from "../task/task.ts";
 import { getMonitorMs } from "./monitor-period.ts";
@@ -68,10 +69,10 @@ function findPreviousTask(task: Task, slotTasks: readonly Task[]): Task | undefi
     .at(-1);
 }
 
-/** A failed start, or an exit while the node was down, may be the node's fault. */
+/** A failed start, or an exit while the node was down or recovering, may be the node's fault. */
 function isEarlyCrash(task: Task): boolean {
   const hasCrashed = task.status.state === "failed" && !isStartFailure(task) && task.away === undefined;
-  return hasCrashed && getUptimeMs(task) <= crashWatchMs;
+  return hasCrashed && !isWithinHostRecovery(task) && getUptimeMs(task) <= crashWatchMs;
 }
 
 /** Returns how long a terminated task was running. */

@@ -38,6 +38,8 @@ export interface Task {
   readonly startAfter?: Instant;
   /** Set if the task replaces a task that was lost with its node, or interrupted. Such a restart uses no attempt. */
   readonly replacesLost?: true;
+  /** Set after an interruption, or a failure on a full disk. Replacements inherit it. See host-recovery.ts. */
+  readonly recoveryEndsAt?: Instant;
   /**
    * The predecessor task, which must stop before this task is promoted to `running`. The wait ends early if the
    * predecessor's node is gone or fails to stop the predecessor.
@@ -335,7 +337,8 @@ export function holdsAddresses(task: Task): boolean {
 
 /** Whether the task's creation used an attempt of the restart policy. Only restarts set `startAfter`. */
 export function isAttempt(task: Task): boolean {
-  return task.startAfter !== undefined && task.replacesLost !== true && !failedOnFullDisk(task);
+  const isCausedByHost = task.replacesLost === true || task.recoveryEndsAt !== undefined || failedOnFullDisk(task);
+  return task.startAfter !== undefined && !isCausedByHost;
 }
 
 /** Such a failure is the host's fault, so it must not use up the attempts of the application. */

@@ -15,6 +15,7 @@ import { getMode, type Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isUnconfirmed } from "../../../model/task/backends.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isWithinHostRecovery } from "../../../model/task/host-recovery.ts";
 import {
   exitedOnItsOwn,
   hasFailed,
@@ -303,7 +304,7 @@ function checkPendingSuccessors(view: View, name: string, tasks: readonly Task[]
  */
 function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const unstableTask = tasks.find((task) => {
-    if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
+    if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2 || isWithinHostRecovery(task)) return false;
     const ranMs = now - (task.status.runningAt ?? task.status.timestamp);
     const previousStatus = ranMs < times.stableAfterMs ? getPreviousTasks(task, tasks)[0]?.status : undefined;
     return (

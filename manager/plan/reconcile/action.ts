@@ -45,6 +45,7 @@ export interface StartAction {
   readonly startAfter?: Instant;
   readonly startAfterTask?: TaskId;
   readonly replacesLost?: true;
+  readonly recoveryEndsAt?: Instant;
   readonly byUpdate?: true;
   readonly replaces?: TaskId;
   readonly evacuates?: true;

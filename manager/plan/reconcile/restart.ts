@@ -2,6 +2,7 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, omit } from "../../../base/collections.ts";
 import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { isWithinHostRecovery } from "../../../model/task/host-recovery.ts";
 import { failedOnFullDisk, isAssigned, isAttempt, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
@@ -145,6 +146,7 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0 || task.status.isInterrupted === true || failedOnFullDisk(task)) return true;
+  if (isWithinHostRecovery(task)) return true;
   // Count only the attempts since the last task that had a different spec. Older tasks may have the current spec
   // version too, because a rollback restores an earlier version.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
@@ -249,5 +251,7 @@ export function buildReplacement(
   const count = restart === undefined ? {} : { restart };
   const isLost = loss === "away" || loss === "down" || loss === "gone";
   const fields = { ...place, ...predecessorField, ...count, ...(isLost && { replacesLost: true as const }) };
-  return { kind: "start", slot: slot.number, desired: "ready", startAfter, ...fields };
+  const { recoveryEndsAt = now } = lost;
+  const recovery = recoveryEndsAt > now && { recoveryEndsAt };
+  return { kind: "start", slot: slot.number, desired: "ready", startAfter, ...fields, ...recovery };
 }
