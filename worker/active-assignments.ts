@@ -35,7 +35,8 @@ export function getActiveAssignments(
     // A task that may be restarted keeps its addresses. Those of any other terminated task may have been reassigned.
     if (item.localRestart !== undefined && isDown(report)) active.set(key, { ...item, isDown: true });
     else if (isTerminal({ status: report })) active.delete(key);
-    else if (report.checks !== undefined && !isDown(report)) active.set(key, { ...item, ...getCheckFlags(report) });
+    else if (report.checks !== undefined && item.desiredState === "running" && !isDown(report))
+      active.set(key, { ...item, ...getCheckFlags(report) });
   }
   return active;
 }

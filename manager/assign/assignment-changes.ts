@@ -11,8 +11,8 @@ import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { claimsStorage } from "../../model/task/backends.ts";
-import { withholdsTraffic, passesPrimaryCheck } from "../../model/task/checks.ts";
+import { claimsStorage, isStoppingCandidate } from "../../model/task/backends.ts";
+import { passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
@@ -267,7 +267,8 @@ function getRecordsFingerprint(task: Task | undefined): string {
   if (task === undefined || task.release !== undefined) return "";
   const role = getTrafficRole(task);
   const primarySince = passesPrimaryCheck(task) ? `${task.status.checks?.primary?.since} ${task.away}` : "";
-  if (role === "none" || role === "draining") return claimsStorage(task) ? `storage${primarySince}` : primarySince;
+  if (role === "none" || (role === "draining" && !isStoppingCandidate(task)))
+    return claimsStorage(task) ? `storage${primarySince}` : primarySince;
   const { ports, wasOpen } = task.status.closedPorts ?? {};
   return JSON.stringify([
     role,

@@ -4,7 +4,7 @@ import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
 import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
-import { withholdsTraffic, getTaskChecks, passesPrimaryCheck } from "./checks.ts";
+import { getTaskChecks, passesPrimaryCheck, withholdsTraffic } from "./checks.ts";
 import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
 
@@ -62,7 +62,9 @@ export function findPrimary(tasks: readonly Task[]): Task | undefined {
     .sort((left, right) => getPassingSince(left) - getPassingSince(right) || compareByAge(left, right));
   if (passing.some((task) => task.away === undefined && !isExcludedFromTraffic(task))) return passing.find(isBackend);
   const last = passing.sort((left, right) => (left.away ?? 0) - (right.away ?? 0)).at(-1);
-  return last !== undefined && !withholdsTraffic(last.status.checks) && listUnreplacedTasks(tasks).includes(last) ? last : undefined;
+  return last !== undefined && !withholdsTraffic(last.status.checks) && listUnreplacedTasks(tasks).includes(last)
+    ? last
+    : undefined;
 }
 
 /** Returns the tasks that have DNS records, but are not among the selected backends. */
@@ -72,10 +74,18 @@ export function listDnsOnlyTasks(service: Service, tasks: readonly Task[]): read
   // Clients address some replicas individually, such as the members of a database cluster.
   const keepsName = ({ spec }: Task): boolean =>
     onLost.kind !== "replace" || checks.primary !== undefined || hasNodeVolumes(spec) || isMember(spec);
+  // A former primary may take long to stop. Nodes reset its connections only if it is listed.
+  const hasPrimary = checks.primary !== undefined && [...backends].some(passesPrimaryCheck);
   return [
+    ...(hasPrimary ? tasks.filter(isStoppingCandidate) : []),
     ...tasks.filter((task) => namedRoles.includes(getTrafficRole(task))),
     ...listUnreplacedTasks(tasks).filter(keepsName),
   ].filter((task) => !backends.has(task));
+}
+
+/** Whether the task has a `primary` check, and is being stopped. */
+export function isStoppingCandidate(task: Task): boolean {
+  return task.status.checks?.primary !== undefined && task.away === undefined && getTrafficRole(task) === "draining";
 }
 
 const namedRoles: readonly TrafficRole[] = ["serving", "starting", "unready"];

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
+import type { Outage } from "../../../model/api/responses.ts";
 import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
@@ -287,6 +288,24 @@ describe("nodes", () => {
     );
     manager.put("node", sample.node("n2aaaaaaaaaaaaaaaaaaaaaaa", "same"));
     manager.put("node", sample.node("n3aaaaaaaaaaaaaaaaaaaaaaa", "same"));
+  });
+
+  test.each([
+    ["on several nodes", "n2aaaaaaaaaaaaaaaaaaaaaaa", {}, true],
+    ["on one node", "n1aaaaaaaaaaaaaaaaaaaaaaa", {}, undefined],
+    ["with a label", "n2aaaaaaaaaaaaaaaaaaaaaaa", { "skein.min-available": "0" }, undefined],
+  ])("the outage route reports whether members %s keep a default majority", async (_, nodeId, Labels, expected) => {
+    const { manager } = endpoint;
+    const Mounts = [{ Type: "volume", Source: "pg", Target: "/data" }] as const;
+    const ContainerSpec = { Image: "pg", Hostname: "pg-{{.Task.Slot}}", Mounts };
+    const TaskTemplate = { ...sample.spec("pg").TaskTemplate, ContainerSpec };
+    const spec = sample.spec("pg", { Labels, TaskTemplate, Mode: { Replicated: { Replicas: 3 } } });
+    const service = sample.service("pg1aaaaaaaaaaaaaaaaaaaaaa", spec);
+    manager.put("service", service);
+    manager.put("task", sample.task("task1aaaaaaaaaaaaaaaaaaaa", service, { nodeId: asId(nodeId) }));
+    manager.outage = () => [{ serviceId: service.id, tasks: 1, moves: new Map(), reasons: [] }];
+    const { value } = await endpoint.get("/skein/v1/nodes/one/outage?drain=true");
+    expect((value as Outage).Services.map(({ KeepsMemberMajority }) => KeepsMemberMajority)).toEqual([expected]);
   });
 
   test("the outage route predicts the effects of a node failure", async () => {

@@ -276,8 +276,9 @@ export class ScenarioRunner {
     const observations = pairs.map((pair) => {
       const [alias = "", result = ""] = pair.split("=");
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
+      const failure = { isPassing: false, output: "HTTP 503", ...(result === "unproven" && { keepsTraffic: true }) };
       const checks = {
-        ready: result === "unready" ? { isPassing: false, output: "HTTP 503" } : { isPassing: true, output: "" },
+        ready: result === "unready" || result === "unproven" ? failure : { isPassing: true, output: "" },
         primary: { isPassing: result === "primary", output: "" },
       };
       return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, "running", { checks });
