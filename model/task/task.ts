@@ -286,9 +286,13 @@ export function isRunning({ desiredState, status }: Task): boolean {
   return desiredState === "running" && status.state === "running" && status.isInterrupted !== true;
 }
 
-/** Returns whether the task was last reported as running, and did not fail its `ready` check. */
+/**
+ * Returns whether the task was last reported as running, and did not fail its `ready` check. A check that has never
+ * passed since its label changed does not count, because a typing error must not allow stopping healthy members.
+ */
 export function isUp({ status }: Task): boolean {
-  return status.state === "running" && status.checks?.ready?.isPassing !== false;
+  const ready = status.checks?.ready;
+  return status.state === "running" && (ready?.isPassing !== false || ready.keepsTraffic === true);
 }
 
 /** Returns the time at which the task started running, or last started to pass its `ready` check. */
