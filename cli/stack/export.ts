@@ -10,7 +10,6 @@ export const exportStack = command({
     "Print the revision that runs as a Compose file, with its depends_on order, its image digests, and the changes that other commands have made since. " +
     "Secrets and configs are declared external, so their contents are not exported. The output omits the subnets that the managers have assigned.",
   examples: [
-    ["skein stack export shop", "Show the running configuration"],
     ["skein stack export shop > compose.yml", "Recover a lost Compose file"],
     ["skein stack export --revision 7 shop", "Show the images and settings of revision 7"],
   ],

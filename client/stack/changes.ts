@@ -1,9 +1,6 @@
 import type { Service } from "../../model/api/responses.ts";
-import { imageLabel } from "../../model/service/compose-origin.ts";
-import { getMode } from "../../model/service/service.ts";
-import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { StackObjectChange, StackRevisionSpecs } from "../../model/stack/api.ts";
-import { listRemovedSettings } from "../../model/stack/removed-settings.ts";
+import { explainChange, hasSameMode } from "../compose/convert/change-details.ts";
 import { diffService, type ServiceChange } from "../compose/convert/service-diff.ts";
 import { shortenDigests } from "../text/image.ts";
 
@@ -30,7 +27,7 @@ export function toStackChanges(
       kind,
       name,
       effect: isInPlace ? "change" : effect,
-      details: [...new Set([...(diff === undefined ? [] : explain(diff)), ...Details])],
+      details: [...new Set([...(diff === undefined ? [] : explainChange(diff)), ...Details])],
     };
   });
 }
@@ -43,38 +40,9 @@ export function compareRevisions(from: StackRevisionSpecs, to: StackRevisionSpec
     const [before, after] = [old?.get(name), updated?.get(name)];
     if (after === undefined) return [{ kind: "service", name, effect: "remove", details: [] }];
     // A service gets another mode only if it is removed first.
-    const diff = diffService(
-      before && getMode(before.Mode).kind === getMode(after.Mode).kind ? before : undefined,
-      after,
-    );
-    return diff.effect === "keep" ? [] : [{ ...diff, kind: "service", name, details: explain(diff) }];
+    const diff = diffService(before && hasSameMode(before, after) ? before : undefined, after);
+    return diff.effect === "keep" ? [] : [{ ...diff, kind: "service", name, details: explainChange(diff) }];
   });
-}
-
-/** Names the labels and mounts that differ. */
-function explain({ details, before, after }: ServiceChange): readonly string[] {
-  if (before === undefined || after === undefined) return details;
-  const labels = Object.keys({ ...before.Labels, ...after.Labels })
-    .filter((label) => label !== imageLabel && before.Labels[label] !== after.Labels[label])
-    .sort();
-  const [old, updated] = [listMountSources(before), listMountSources(after)];
-  const mounts = [...new Set([...old.keys(), ...updated.keys()])]
-    .filter((target) => old.get(target) !== updated.get(target))
-    .map((target) => `mount ${target} ${old.get(target) ?? "none"} → ${updated.get(target) ?? "none"}`);
-  return [
-    ...details.flatMap((detail) => {
-      if (detail === "labels") return [["labels", ...labels].join(" ")];
-      return detail === "mounts" && mounts.length > 0 ? mounts : [detail];
-    }),
-    ...listRemovedSettings(before.Labels, after.Labels).map((setting) => `removes ${setting}`),
-  ];
-}
-
-function listMountSources({ TaskTemplate }: ServiceSpec): ReadonlyMap<string, string> {
-  const { Mounts = [] } = TaskTemplate.ContainerSpec;
-  return new Map(
-    Mounts.map(({ Target, Source, Type, ReadOnly }) => [Target, `${Source || Type}${ReadOnly ? ":ro" : ""}`]),
-  );
 }
 
 export function formatChange({ effect, kind, name, details }: StackChange): string {

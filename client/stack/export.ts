@@ -1,4 +1,3 @@
-import { dependsOnLabel } from "../../model/labels/stack.ts";
 import type { StackRevisionSpecs } from "../../model/stack/api.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import { getDependencyKeys } from "../compose/convert/recorded-labels.ts";
@@ -28,11 +27,12 @@ export async function exportRunningStack(api: Api, stack: string): Promise<strin
   const storedByName = new Map(stored?.Services.map((service) => [service.Spec.Name, service]));
   const services = specs.map((Spec) => {
     const recorded = storedByName.get(Spec.Name);
+    const keys = getDependencyKeys(Spec.Labels);
     // The label also lists indirect dependencies, and an older job may lack it.
-    const isCurrent = recorded !== undefined && recorded.Spec.Labels[dependsOnLabel] === Spec.Labels[dependsOnLabel];
+    const isCurrent = recorded !== undefined && getDependencyKeys(recorded.Spec.Labels).join() === keys.join();
     return {
       Spec,
-      DependsOn: isCurrent ? recorded.DependsOn : getDependencyKeys(Spec.Labels).map((key) => `${stack}_${key}`),
+      DependsOn: isCurrent ? recorded.DependsOn : keys.map((key) => `${stack}_${key}`),
     };
   });
   return exportCompose(specs, await fetchReferencedNetworks(api, specs), listDependencies(services));

@@ -1,5 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
-import { listRemovedSettings } from "../../model/stack/removed-settings.ts";
+import { listLostSettings } from "../compose/convert/change-details.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
@@ -70,7 +70,7 @@ function describeStaleDigest({ key, before, spec }: FileService): readonly strin
 }
 
 function rejectRemovedSettings(service: FileService): void {
-  const settings = listRemovedSettings(service.before?.Spec.Labels ?? {}, service.spec.Labels);
+  const settings = listLostSettings(service.before?.Spec, service.spec);
   if (settings.length === 0) return;
   throw new CliError(
     `nothing was deployed, because service ${service.spec.Name} would lose its ${settings.join(", ")}, and the file has a misplaced or misspelled x-skein key: ` +

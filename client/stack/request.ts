@@ -1,5 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
-import { messageLengthMax, type StackDeployRequest, type StackRollbackRequest } from "../../model/stack/api.ts";
+import type { messageLengthMax, StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
 import type { PinnedImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getObjectName, type NetworkRequest, type StackPlan } from "../compose/convert/stack-plan.ts";
@@ -112,8 +112,9 @@ export function toRevisionFields({
 
 /** A pipeline often passes a whole commit message, whose length must not fail the deploy. */
 function truncateMessage(message: string): string {
-  if (message.length <= messageLengthMax) return message;
-  return `${message.slice(0, messageLengthMax - 1).replace(/[\ud800-\udbff]$/, "")}…`;
+  const lengthMax: typeof messageLengthMax = 1_000;
+  if (message.length <= lengthMax) return message;
+  return `${message.slice(0, lengthMax - 1).replace(/[\ud800-\udbff]$/, "")}…`;
 }
 
 function listDependencyNames({ stack, compose }: StackRequest, key: string): readonly string[] {
