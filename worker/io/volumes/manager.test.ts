@@ -8,6 +8,7 @@ import { taskWith } from "../../test/sample.ts";
 import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 import type { Worker } from "../worker.ts";
+import { VolumeManager } from "./manager.ts";
 
 /* Tests what happens when a volume already exists, but its options differ from the options that a task requests. */
 
@@ -177,6 +178,29 @@ test.each([
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId: await engine.volumeStore.id(), expectedVolumes }));
   await until("the result", () => ["rejected", "running"].includes(harness.leader.lastOf("t1")?.state));
   expect(harness.leader.lastOf("t1")?.state).toBe(state);
+});
+
+const count = { name: "data", decidedAt: 1, number: 2, at: 1 };
+
+test.each([
+  { item: { refreshCounts: [{ ...count, number: 3 }] }, error: "older than its standby copy" },
+  { item: { refreshCounts: [count], awaitsStandbyNode: true }, error: "has not connected yet" },
+])("lets a task wait before a start or a resume while its volume may be outdated: $error", async ({ item, error }) => {
+  await engine.createVolume("data", {});
+  await engine.volumeStore.writeRefreshCount(count);
+  const volumes = new VolumeManager(engine, () => undefined);
+  const failure = { kind: "away", message: expect.stringContaining(error) };
+  await expect(volumes.requireDisks(mounting("t1", undefined, item))).rejects.toMatchObject(failure);
+  await expect(volumes.requireDisks(mounting("t1", undefined, { refreshCounts: [count] }))).resolves.toBeUndefined();
+});
+
+test("rejects a task if the volume has an earlier mark than the node has reported", async () => {
+  await engine.createVolume("data", {});
+  await engine.volumeStore.writeMark("data", { at: 1 });
+  const expectedVolumes = [{ name: "data", hasData: true, decidedAt: 2, markedAt: 2 }];
+  harness.leader.assign(mounting("t1", undefined, { volumeStoreId: await engine.volumeStore.id(), expectedVolumes }));
+  await harness.untilState("t1", "rejected");
+  expect(harness.leader.lastOf("t1")?.error).toContain("older than the node has last reported");
 });
 
 test("rejects a task whose volume is deleted between the check and the creation of the container", async () => {
