@@ -108,6 +108,13 @@ interface BuildSettings {
 const cacheExportHint =
   "cache_to needs Docker Buildx, and a builder that can export a cache. If Docker reports that cache export is not supported, run `docker buildx create --use`.";
 
+const emulationHint =
+  'The nodes have another CPU architecture than this computer. If Docker reports "exec format error", build on a computer with their architecture, or install QEMU (on Debian and Ubuntu: apt-get install qemu-user-static).';
+
+function isForeignPlatform(platform: string | undefined): boolean {
+  return platform !== undefined && platform.split("/")[1] !== (process.arch === "x64" ? "amd64" : process.arch);
+}
+
 /** Builds each platform separately, because Docker's classic image store cannot hold a multi-platform image. */
 async function buildImage(
   { terminal, environment }: Context,
@@ -135,7 +142,8 @@ async function buildImage(
     });
     const exitCode = await docker.runAttached(command.args, command);
     if (exitCode !== 0) {
-      const hint = exportsCache(section) ? `\n${cacheExportHint}` : "";
+      const hints = [exportsCache(section) && cacheExportHint, isForeignPlatform(platform) && emulationHint];
+      const hint = hints.flatMap((text) => (text === false ? [] : [`\n${text}`])).join("");
       throw new CliError(
         `failed to build ${subject} (service ${service}): docker build exited with code ${exitCode}; nothing was deployed${hint}`,
       );

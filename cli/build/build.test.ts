@@ -124,6 +124,16 @@ describe("stack deploy", () => {
     );
   });
 
+  test("mentions QEMU only if a build for another architecture fails", async () => {
+    const mentionsQemu = async (architecture: string) => {
+      const { deploy, docker } = await setUp({ web: { build: ".", platform: `linux/${architecture}` } });
+      docker.write("fails", "");
+      return (await deploy()).stderr.includes("install QEMU");
+    };
+    const isArm = process.arch === "arm64";
+    expect([await mentionsQemu("arm64"), await mentionsQemu("amd64")]).toEqual([!isArm, isArm]);
+  });
+
   test("shows the output of a failed build, and deploys nothing", async () => {
     const { deploy, docker, getTask } = await setUp({ db: { image: "db" }, web: { build: "." } });
     docker.write("fails", "");
