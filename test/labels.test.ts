@@ -47,7 +47,7 @@ function findLabelsInCode(): readonly string[] {
   const fileList = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts"], {
     cwd: root,
   });
-  const productionPath = /^(model|manager|node|worker|overlay-net|scheduler|cli|daemon)\//;
+  const productionPath = /^(base\/voter-label|(model|manager|node|worker|overlay-net|scheduler|cli|daemon)\/)/;
   const files = String(fileList)
     .split("\n")
     .filter(

@@ -33,7 +33,6 @@ export const init = command({
     "Check the servers over SSH, install Docker Engine and Skein, and join the servers into a new cluster. Then save the cluster as the " +
     "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again.",
   examples: [
-    ["skein machine init root@192.0.2.11", "Create a cluster with one manager"],
     ["skein machine init --no-vote ops@m1 ops@m2", "Create a cluster on two servers"],
     ["skein machine init --name prod ops@m1 ops@m2 ops@m3 ops@w1", "Create a cluster with three managers and a worker"],
   ],
@@ -83,7 +82,6 @@ export const add = command({
   examples: [
     ["skein machine add --no-vote ops@m2", "Add a second server"],
     ["skein machine add --manager root@192.0.2.12 root@192.0.2.13", "Add two managers"],
-    ["skein machine add --label disk=ssd ops@w1", "Add a worker with a node label"],
   ],
   next: "skein node ls",
   flags: {

@@ -111,7 +111,7 @@ test("warns when one more manager failure would cause loss of quorum", () => {
 });
 
 test.each([
-  ["m2", "skein node demote m2"],
+  ["m2", "skein node promote --no-vote m2"],
   ["m2 w1", "skein node promote w1"],
   ["w1", undefined],
   ["m2 m3", undefined],

@@ -92,6 +92,6 @@ export function requirePrimaryTask(view: View, service: ConfiguredService): Plac
 export function rejectMemberRecovery({ spec }: ConfiguredService): void {
   if (!dumpsPrimary(spec)) return;
   throw precondition(
-    `the replicas of service ${spec.Name} copy their data from the primary: to replace a lost replica, give up its volume with "skein volume forget"; if all replicas are lost, start the service empty, and run "skein backup restore ${spec.Name}"`,
+    `the replicas of service ${spec.Name} copy their data from the primary: to replace a lost replica, abandon its volume with "skein volume forget"; if all replicas are lost, start the service empty, and run "skein backup restore ${spec.Name}"`,
   );
 }
