@@ -34,9 +34,19 @@ const maxOutputLength = 300;
 const outputDelayMs = { first: 1_000, max: 300_000 } as const;
 
 /** `isNewReadyCheck` is true if a `ready` check has just been added to a running task, or has a new probe. */
-export function createCheckState(result: CheckResult | undefined, now: MonotonicTime, isNewReadyCheck = false): CheckState {
+export function createCheckState(
+  result: CheckResult | undefined,
+  now: MonotonicTime,
+  isNewReadyCheck = false,
+): CheckState {
   const keepsTraffic = result?.keepsTraffic === true || (isNewReadyCheck && result?.isPassing !== false);
-  return { result, isConfirmed: false, failures: 0, ...(keepsTraffic && { keepsTraffic }), ...(result === undefined && { startedAt: now }) };
+  return {
+    result,
+    isConfirmed: false,
+    failures: 0,
+    ...(keepsTraffic && { keepsTraffic }),
+    ...(result === undefined && { startedAt: now }),
+  };
 }
 
 export function applyProbe(state: CheckState, check: Check, probe: ProbeResult, now: MonotonicTime): CheckState {

@@ -3,7 +3,12 @@ import { parseChecks } from "./checks.ts";
 
 test("parses each kind of probe, with the defaults of each check", () => {
   expect(parseChecks({ "skein.ready.http": ":8008/read-only?lag=1MB", "skein.primary.tcp": "5432" })).toEqual({
-    ready: { probe: { kind: "http", port: 8008, path: "/read-only?lag=1MB" }, intervalMs: 2_000, timeoutMs: 3_000, retries: 3 },
+    ready: {
+      probe: { kind: "http", port: 8008, path: "/read-only?lag=1MB" },
+      intervalMs: 2_000,
+      timeoutMs: 3_000,
+      retries: 3,
+    },
     primary: { probe: { kind: "tcp", port: 5432 }, intervalMs: 1_000, timeoutMs: 3_000, retries: 3 },
   });
 });

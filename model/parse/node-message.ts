@@ -220,7 +220,10 @@ const boundPort: Field<PortConfig> = {
 };
 
 const checkResult: Field<CheckResult> = keepZero(
-  objectSchema<CheckResult>({ isPassing: flag, output: freeText, keepsTraffic: flag }, { defaults: { isPassing: false, output: "" } }),
+  objectSchema<CheckResult>(
+    { isPassing: flag, output: freeText, keepsTraffic: flag },
+    { defaults: { isPassing: false, output: "" } },
+  ),
 );
 
 const report: Field<TaskReport> = objectSchema<TaskReport>(

@@ -25,6 +25,7 @@ export const featureFiles = toPaths([
   "networking/broken-mesh",
   "monitoring/follow-logs",
   "services/redeploy",
+  "services/checks",
   "images/build",
   "security/audit",
   "security/remote-api",

@@ -85,6 +85,7 @@ export const scenes: Readonly<Record<string, (tour: Tour, cluster: MemoryCluster
   dialogs: tourDialogs,
   deploy: tourDeploy,
   release: tourReleases,
+  checks: tourChecks,
   storage: tourStorage,
   standby: tourStandby,
   routes: tourRoutes,
@@ -252,6 +253,16 @@ async function tourReleases(tour: Tour, cluster: MemoryCluster): Promise<void> {
     paused: "/services/mailer",
     updating: "/services/queue/tasks",
   });
+}
+
+/** A set of members with a primary, a ready replica and a replica that stays unready. */
+async function tourChecks(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  const planned = new PlannedCluster(cluster);
+  cluster.endpoint.manager.states.set(asId("m1"), { leader: true, reachable: true });
+  planned.play("create db replicas=3 skein.ready.http=:8008/read-only skein.primary.http=:8008/primary", "work");
+  planned.play("check db.1a=primary", "check db.2a=ready", "check db.3a=unready", "wait 90000");
+  await signIn(tour, cluster);
+  await tour.showPages({ overview: "/", tasks: "/services/db/tasks" });
 }
 
 async function tourStorage(tour: Tour, cluster: MemoryCluster): Promise<void> {

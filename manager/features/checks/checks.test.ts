@@ -23,7 +23,10 @@ function run(...lines: readonly string[]): void {
 const getService = (): ConfiguredService =>
   getRequestedService(assertPresent(script.world.state.serviceByName("db"), "db"));
 const getTask = (slot: number): Task =>
-  assertPresent([...script.world.state.tasks()].find((task) => task.slot === slot && isRunning(task)), "a task");
+  assertPresent(
+    [...script.world.state.tasks()].find((task) => task.slot === slot && isRunning(task)),
+    "a task",
+  );
 
 /** Reports the results of the slots from 1. */
 function report(...results: readonly CheckResults[]): void {

@@ -9,7 +9,14 @@ import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { type Check, type CheckName, checkNames } from "../../../model/labels/checks.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { applyProbe, type CheckState, createCheckState, getCheckResults, getProbeDelay, type ProbeResult } from "../../checks.ts";
+import {
+  applyProbe,
+  type CheckState,
+  createCheckState,
+  getCheckResults,
+  getProbeDelay,
+  type ProbeResult,
+} from "../../checks.ts";
 import type { Prober } from "./probe.ts";
 import type { TaskRecord } from "./task-record.ts";
 
@@ -60,7 +67,8 @@ export class CheckRunner {
       this.#loops.set(key, { check, pid, abortController });
       const signal = AbortSignal.any([abortController.signal, this.#options.signal]);
       const result = getCheckResults(record.context)?.[name];
-      const isNew = report?.state === "running" && (result === undefined || !isSame(loop?.check.probe ?? check.probe, check.probe));
+      const isNew =
+        report?.state === "running" && (result === undefined || !isSame(loop?.check.probe ?? check.probe, check.probe));
       const state = createCheckState(result, this.#options.clock.monotonic(), name === "ready" && isNew);
       const work = this.#run(record, { name, check, state }, signal).finally(() => this.#pendingLoops.delete(work));
       this.#pendingLoops.add(work);
@@ -72,7 +80,11 @@ export class CheckRunner {
     await Promise.all(this.#pendingLoops);
   }
 
-  async #run(record: TaskRecord, start: { readonly name: CheckName; readonly check: Check; readonly state: CheckState }, signal: AbortSignal): Promise<void> {
+  async #run(
+    record: TaskRecord,
+    start: { readonly name: CheckName; readonly check: Check; readonly state: CheckState },
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock } = this.#options;
     const { name, check } = start;
     let { state } = start;

@@ -4,9 +4,9 @@ import { failureLogLines } from "../../../../base/failure-log.ts";
 import { asId } from "../../../../base/id.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import { healthOutputQuery } from "../../../../model/parse/node-queries.ts";
+import { redactOutput } from "../../../../model/task/redact-output.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
-import { redactOutput } from "../../../../model/task/redact-output.ts";
 
 export type TaskOutputPort = Pick<ManagerBackend, "view" | "logs" | "queryClientOf">;
 
