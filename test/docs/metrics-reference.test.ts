@@ -4,6 +4,7 @@ import { asId } from "../../base/id.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
+import { sampleTask } from "../../scheduler/test/sample.ts";
 import { root } from "./code-blocks.ts";
 
 test("the metrics reference lists exactly the exported metrics, each with its type", async () => {
@@ -27,6 +28,14 @@ test("the metrics reference lists exactly the exported metrics, each with its ty
   endpoint.manager.put("volume", { id: "source/data", meta, name: "data", content: "data", nodeId, hostname: "w1" });
   const source = { serviceId: database.id, slot: 1, volumes: ["data"], from: nodeId };
   endpoint.manager.put("standby", { id: "standby", meta, ...source, wantedSince: 0 });
+  // Add a task with checks, because their metrics are exported only for such tasks.
+  const result = { isPassing: true, output: "", since: 0 };
+  const task = sampleTask("t", { state: "running", node: nodeId });
+  endpoint.manager.put("task", {
+    ...task,
+    serviceId: id,
+    status: { ...task.status, checks: { ready: result, primary: result } },
+  });
   const { text } = await endpoint.get("/skein/v1/metrics?usage=1");
   const exported = [...text.matchAll(/^# TYPE (\w+ \w+)$/gm)].map(([, nameAndType]) => nameAndType);
   const page = readFileSync(`${root}/docs/reference/metrics.md`, "utf8");
