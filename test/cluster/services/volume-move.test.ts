@@ -260,6 +260,7 @@ describe.runIf(hasMountNamespaces)("volume moves", () => {
       "a second check or the cleanup",
       async () => query.mock.calls.length > 1 || discard.mock.calls.length > 0,
     );
+    fs.writeFileSync(world.path("w1", "reset_data", "..", "skein-volume.json"), JSON.stringify({ id: "recreated" }));
     volumeStore.set("reset_data", undefined);
     volumeStore.set("reset_data", "data");
     await until("the end of the cleanup", async () => (await world.copies("reset_data"))["w2"]?.Reserved !== true);
