@@ -28,6 +28,8 @@ export type PeerHealth = Required<Pick<NodeDescription, "unreachablePeers" | "lo
 const maxPeers = 32;
 /** An announcement expires, because its sender may stop, or the announcement that replaces it may be lost. */
 const announcementMs = { repeat: 1_500, expiry: 15_000 } as const;
+/** Until a node has read a report, it keeps sending connections to a former primary. */
+const reportPollMs = 500;
 /** Shorter delays need a precise timer. */
 const minCoalescedMs = 750;
 
@@ -108,8 +110,8 @@ export class Prober {
       this.#reportChanges(plan);
       if (now >= plan.wakeAt) this.#options.onChange();
       if (!hasPeers && plan.wakeAt === Number.POSITIVE_INFINITY) return;
-      const delayMs =
-        this.#socket === undefined ? probeIntervalMs : Math.min(this.#liveness.wakeAt - now, probeIntervalMs);
+      const pollMs = plan.primaries === undefined ? probeIntervalMs : reportPollMs;
+      const delayMs = this.#socket === undefined ? probeIntervalMs : Math.min(this.#liveness.wakeAt - now, pollMs);
       if (plan.wakeAt > now && plan.wakeAt <= now + delayMs) await wait(plan.wakeAt - now + 1, signal);
       else await (delayMs >= minCoalescedMs ? waitCoalesced(delayMs, signal) : wait(Math.max(delayMs, 1), signal));
     }

@@ -9,8 +9,7 @@ const greetings = { t1: /10\.0\.1\.11$|^fd60::b$/, t2: /10\.0\.1\.12$|^fd60::c$/
 
 export const primaryScenarios: Readonly<Record<string, (cluster: NamespaceCluster) => Promise<void>>> = {
   "resets only the balanced connections of a former primary, at both ends": async (cluster) => {
-    await cluster.assign(withPrimary("t2"));
-    await waitForPrimary(cluster, "t2");
+    await electTask2(cluster);
     const clients = allPaths.map((path) => new Client(cluster.at[path[0]], path));
     await assertNextLines(clients, greetings.t2);
     const [balanced, direct] = [clients.slice(0, -3), clients.slice(-3)];
@@ -39,8 +38,7 @@ export const primaryScenarios: Readonly<Record<string, (cluster: NamespaceCluste
   },
 
   "leaves a primary whose node has failed, without a leader": async (cluster) => {
-    await cluster.assign(withPrimary("t2"));
-    await waitForPrimary(cluster, "t2");
+    await electTask2(cluster);
     const clients = connectBalanced(cluster);
     await assertNextLines(clients, greetings.t2);
     await cut(cluster);
@@ -50,8 +48,7 @@ export const primaryScenarios: Readonly<Record<string, (cluster: NamespaceCluste
   },
 
   "reaches the primary through a third node while one link is cut": async (cluster) => {
-    await cluster.assign(withPrimary("t2"));
-    await waitForPrimary(cluster, "t2");
+    await electTask2(cluster);
     const connect = (): readonly Client[] =>
       [virtualIp, "fd60::64", "10.0.1.12"].map((host) => new Client(cluster.at.task1, ["task1", host, 80]));
     const clients = connect();
@@ -84,11 +81,17 @@ function withPrimary(assigned: string, passing = assigned): (item: AssignmentIte
   };
 }
 
+/** Task 2 first wins without the leader, which proves that node 1 has received its node's report. */
+async function electTask2(cluster: NamespaceCluster): Promise<void> {
+  await cluster.assign(withPrimary("none", "t2"));
+  await waitForPrimary(cluster, "t2");
+  await cluster.assign(withPrimary("t2"));
+}
+
 function connectBalanced({ at }: NamespaceCluster): readonly Client[] {
   return balancedPaths.map((path) => new Client(at[path[0]], path));
 }
 
-/** Waits until node 1 has received the report of the primary's node. */
 async function waitForPrimary({ at }: NamespaceCluster, primary: keyof typeof greetings): Promise<void> {
   await until({ what: `${primary} to get the traffic`, timeoutMs: 60_000, everyMs: 300 }, async () => {
     const lines = balancedPaths.map(([from, host, port]) =>
