@@ -3,8 +3,8 @@ import { listHtpasswdLines } from "../model/http/file-content.ts";
 import type { Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
+import { compareByProtection } from "../model/http/route-index.ts";
 import { findAuthRoute } from "../model/http/route-options.ts";
-import { compareByProtection } from "../model/http/serving-route.ts";
 import type { Assignments } from "../model/task/assignment.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
 

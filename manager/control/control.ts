@@ -1,3 +1,4 @@
+import { complete, type Pausable } from "../../base/pausable.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { recordChange, recordDeniedRequests, recordRejection } from "./audit/record.ts";
@@ -13,21 +14,27 @@ import { enforceSizeLimits } from "./size-limits.ts";
  * SkeinError, its writes must be discarded. Callers therefore pass a nested transaction.
  */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
+  return complete(executePausably(draft, command, context));
+}
+
+/** Like `execute`, for a caller that must not block the event loop. */
+export function* executePausably(draft: Draft, command: Command, context: Context): Pausable<CommandResult> {
   const { key } = command;
   // Do not store an access denial under the idempotency key, because the same request may be allowed later.
   if (command.kind === "noteRefusal")
     return recordRejection(draft, command, getAuditRule(command.refused, context), context);
   if (command.kind === "noteRefusedRequests") return recordDeniedRequests(draft, command.requests, context.now);
-  if (key === undefined) return executeAndAudit(draft, command, context);
-  return applyOnce(draft, key, context.now, () => executeAndAudit(draft, command, context));
+  if (key === undefined) return yield* executeAndAudit(draft, command, context);
+  return yield* applyOnce(draft, key, context.now, executeAndAudit(draft, command, context));
 }
 
-function executeAndAudit(draft: Draft, command: Command, context: Context): CommandResult {
+function* executeAndAudit(draft: Draft, command: Command, context: Context): Pausable<CommandResult> {
   const { access, apply, isCompound } = getDefinition(command, context);
   const { caller } = command;
   // The checks run in the command's own transaction, so they see exactly the state that the command acts on.
   if (caller !== undefined) authorizeCommand(caller, command, { access, all: draft });
-  const result = apply(draft, command, isCompound === true ? { ...context, execute } : context);
+  const applied = apply(draft, command, isCompound === true ? { ...context, execute } : context);
+  const result = Symbol.iterator in applied ? yield* applied : applied;
   if (isCompound !== true) authorizeEffects(draft, caller);
   enforceSizeLimits(draft, command);
   recordChange(draft, command, getAuditRule(command, context), { result, context });

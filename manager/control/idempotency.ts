@@ -1,5 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits, times } from "../../base/limit.ts";
+import type { Pausable } from "../../base/pausable.ts";
 import type { CommandResult } from "../../model/cluster/command.ts";
 import { getStoredResult, type IdempotencyKey, type IdempotencyRecord } from "../../model/cluster/idempotency.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
@@ -10,10 +11,15 @@ import type { Draft } from "../store/draft.ts";
  * change and its result are written in the same transaction, so the Raft entry contains both or neither. Errors are not
  * stored. A failed attempt changes nothing, so a retry is evaluated again.
  */
-export function applyOnce(draft: Draft, key: IdempotencyKey, now: Instant, change: () => CommandResult): CommandResult {
+export function* applyOnce(
+  draft: Draft,
+  key: IdempotencyKey,
+  now: Instant,
+  change: Pausable<CommandResult>,
+): Pausable<CommandResult> {
   const stored = getStoredResult(key, draft.keyedChange(key.id));
   if (stored !== undefined) return stored;
-  const result = change();
+  const result = yield* change;
   draft.put("keyedChange", { id: key.id, meta: newMeta(now), digest: key.digest, result });
   return result;
 }

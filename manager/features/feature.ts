@@ -115,3 +115,8 @@ export interface Notice {
   readonly details: string;
   readonly at: Instant;
 }
+
+/** A step of a stack revision can fail, but its warnings are discarded: the revision warns only about its final state. */
+export function isRevisionStep({ context, beforeRevision }: ServiceCheck): boolean {
+  return context.execute !== undefined && beforeRevision === undefined;
+}

@@ -1,15 +1,15 @@
 import { invalid } from "../../base/error.ts";
 import { getQuotaOwner } from "../../model/http/quota.ts";
-import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
+import { getAllHosts } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import type { Service } from "../../model/service/service.ts";
+import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { IndexedView } from "./reads.ts";
 
 interface RouteLimit {
   readonly subject: string;
   readonly max: number;
-  readonly list: (route: HttpRoute) => readonly string[];
+  readonly list: (spec: SharedSpec) => ReadonlySet<string>;
   readonly fix: string;
 }
 
@@ -18,13 +18,13 @@ const limits: readonly RouteLimit[] = [
   {
     subject: "host names (labels skein.http.host and skein.http.redirect-from)",
     max: 1_000,
-    list: getAllHosts,
+    list: getHostNames,
     fix: "remove host names, or replace them with a wildcard such as *.example.com",
   },
   {
     subject: "password secrets (label skein.http.auth)",
     max: 32,
-    list: ({ authSecretName }) => (authSecretName === undefined ? [] : [authSecretName]),
+    list: (spec) => new Set(getServiceSettings(spec).routes.flatMap(({ authSecretName }) => authSecretName ?? [])),
     fix: "use the same secret for several routes",
   },
 ];
@@ -38,12 +38,30 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   if (routes.length === 0) return;
   const owner = getQuotaOwner(spec);
   const services = view.find("service", "trait", "routed").filter((service) => getQuotaOwner(service.spec) === owner);
-  const getRoutes = (service: Service): readonly HttpRoute[] => getServiceSettings(service.spec).routes;
-  const before = services.flatMap(getRoutes);
-  const after = [...services.filter(({ id }) => id !== own?.id).flatMap(getRoutes), ...routes];
   for (const { subject, max, list, fix } of limits) {
-    const count = new Set(after.flatMap(list)).size;
-    if (count > max && count > new Set(before.flatMap(list)).size)
+    const unknown = new Set(list(spec));
+    for (const service of services) {
+      if (unknown.size === 0) break;
+      for (const name of list(service.spec)) unknown.delete(name);
+    }
+    // The count can grow only with a name that the stack does not have yet.
+    if (unknown.size === 0) continue;
+    const countNames = (specs: readonly SharedSpec[]): number => {
+      const names = new Set<string>();
+      for (const each of specs) for (const name of list(each)) names.add(name);
+      return names.size;
+    };
+    const count = countNames([spec, ...services.flatMap((other) => (other.id === own?.id ? [] : [other.spec]))]);
+    if (count > max && count > countNames(services.map((other) => other.spec)))
       throw invalid(`the routes of ${owner} would have ${count} ${subject}, but the limit is ${max}; ${fix}`);
   }
+}
+
+const hostNames = new WeakMap<SharedSpec, ReadonlySet<string>>();
+
+/** Returns the hosts and wildcards of all routes of the service, including the hosts that only redirect. */
+export function getHostNames(spec: SharedSpec): ReadonlySet<string> {
+  const names = hostNames.get(spec) ?? new Set(getServiceSettings(spec).routes.flatMap(getAllHosts));
+  hostNames.set(spec, names);
+  return names;
 }

@@ -2,6 +2,7 @@ import { invalid } from "../../base/error.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import {
   findClaimConflict,
+  formatTls,
   getCoveringWildcard,
   type HostClaim,
   listHostClaims,
@@ -10,7 +11,7 @@ import {
 } from "../../model/http/claims.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
 import { isReservation } from "../../model/http/reservation.ts";
-import type { HttpRoute } from "../../model/http/route.ts";
+import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -19,7 +20,7 @@ import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
-import { requireRoutesWithinLimits } from "./route-limits.ts";
+import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
 
 /**
  * Throws if the routes exceed a limit of their stack, if a route's host belongs to another stack, or if a route refers
@@ -27,7 +28,14 @@ import { requireRoutesWithinLimits } from "./route-limits.ts";
  */
 export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   requireRoutesWithinLimits(view, spec, own);
-  for (const claim of listNewClaims(spec, own)) requireOwnHost(view, claim, { spec, own });
+  const claims = listNewClaims(spec, own);
+  const names = new Set([...new Set(claims.map(({ host }) => host))].flatMap(withCoveringWildcard));
+  const isForeign = (other: Service): boolean => other.id !== own?.id && getStack(other.spec) !== getStack(spec);
+  const wildcards = [...new Set(claims.map(({ host }) => host).filter((host) => host.startsWith("*")))];
+  const covered = wildcards.flatMap((wildcard) => view.find("service", "coveringWildcard", wildcard));
+  if ([...listHostUsers(view, names), ...covered].some(isForeign))
+    for (const [claim] of Map.groupBy(claims, ({ host }) => host).values())
+      if (claim !== undefined) requireOwnHost(view, claim, { spec, own });
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
     const { kind, name, label, use } = reference;
     const row = findReferencedSecretOrConfig(view, reference);
@@ -67,10 +75,9 @@ export function listMovedClaims(view: IndexedView, previous: ServiceSpec, own: S
   const others = listHostSharers(view, own, previous).flatMap(listLabeledRoutes);
   const restored = listLabeledRoutes(previous.Labels);
   // A restored route can also take a part of another service's protected prefix or wildcard.
-  const weakened = listWeakenedUrls(
-    [...others, ...listLabeledRoutes(own.spec.Labels)],
-    [...others, ...restored],
-  ).filter(({ source, fallback }) => others.includes(source) && restored.includes(fallback));
+  const weakened = listWeakenedUrls(listLabeledRoutes(own.spec.Labels), restored, others).filter(
+    ({ source, fallback }) => source.labels !== own.spec.Labels && restored.includes(fallback),
+  );
   return listNewClaims(previous, own).filter((claim) => {
     if (hasClaim(own, claim)) return false;
     return (
@@ -89,7 +96,7 @@ export function listClaimOwners(view: IndexedView, claim: HostClaim): readonly S
 }
 
 function hasClaim(service: Service, { host, path }: HostClaim): boolean {
-  return listHostClaims(getRoutes(service)).some((claim) => claim.host === host && claim.path === path);
+  return getRoutes(service).some((route) => route.path.toLowerCase() === path && getAllHosts(route).includes(host));
 }
 
 function listClaimConflicts(
@@ -97,19 +104,40 @@ function listClaimConflicts(
   claims: readonly HostClaim[],
   own: Service | undefined,
 ): readonly string[] {
-  const claimsByService = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
-  return claims.flatMap((claim) =>
-    view.find("service", "host", claim.host).flatMap((other) => {
-      if (other.id === own?.id || isReservation(other.spec)) return [];
-      const claimsByHost =
-        claimsByService.get(other) ?? Map.groupBy(listHostClaims(getRoutes(other)), ({ host }) => host);
-      claimsByService.set(other, claimsByHost);
-      const holder = `service ${other.spec.Name}`;
-      return (claimsByHost.get(claim.host) ?? []).flatMap(
-        (heldClaim) => findClaimConflict(claim, heldClaim, holder) ?? [],
-      );
-    }),
-  );
+  const [paths, tlsValues] = [new Set(claims.map(({ path }) => path)), new Set(claims.map(({ tls }) => tls))];
+  const mayConflict = ({ path, tls }: HttpRoute): boolean =>
+    paths.has(path.toLowerCase()) || tlsValues.size > 1 || !tlsValues.has(formatTls(tls));
+  const claimsByHost = Map.groupBy(claims, ({ host }) => host);
+  const conflicts = new Map<HostClaim, string[]>();
+  for (const other of listHostUsers(view, new Set(claimsByHost.keys()))) {
+    if (other.id === own?.id || isReservation(other.spec)) continue;
+    for (const held of listHostClaims(getRoutes(other).filter(mayConflict)))
+      for (const claim of claimsByHost.get(held.host) ?? []) {
+        const conflict = findClaimConflict(claim, held, `service ${other.spec.Name}`);
+        if (conflict !== undefined && conflicts.get(claim)?.push(conflict) === undefined)
+          conflicts.set(claim, [conflict]);
+      }
+  }
+  return claims.flatMap((claim) => conflicts.get(claim) ?? []);
+}
+
+/** Returns the services that have a route with one of these host names or wildcards. */
+function listHostUsers(view: IndexedView, names: ReadonlySet<string>): readonly Service[] {
+  if (names.size <= hostLookupsMax)
+    return [...new Set([...names].flatMap((name) => view.find("service", "host", name)))];
+  return view.find("service", "trait", "routed").filter(({ spec }) => {
+    const hosts = getHostNames(spec);
+    const [fewer, more] = hosts.size < names.size ? [hosts, names] : [names, hosts];
+    for (const name of fewer) if (more.has(name)) return true;
+    return false;
+  });
+}
+
+/** Each lookup in the index can return every service of a stack, so a single scan is cheaper for more names. */
+const hostLookupsMax = 4;
+
+function withCoveringWildcard(host: string): readonly string[] {
+  return [host, getCoveringWildcard(host) ?? host];
 }
 
 export function findReferencedSecretOrConfig(
@@ -121,11 +149,9 @@ export function findReferencedSecretOrConfig(
 
 /** Returns the labels of the other services whose routes match a host of this service, or of its `next` spec. */
 export function listHostSharers(view: IndexedView, own: Service | undefined, next?: ServiceSpec): readonly Labels[] {
-  const names = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])].flatMap(({ hosts }) =>
-    hosts.flatMap((host) => [host, getCoveringWildcard(host) ?? host]),
-  );
-  const services = new Set([...new Set(names)].flatMap((name) => view.find("service", "host", name)));
-  return [...services].filter(({ id }) => id !== own?.id).map(({ spec }) => spec.Labels);
+  const routes = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])];
+  const names = new Set([...new Set(routes.map(({ hosts }) => hosts))].flat().flatMap(withCoveringWildcard));
+  return listHostUsers(view, names).flatMap(({ id, spec }) => (id === own?.id ? [] : [spec.Labels]));
 }
 
 /** Whether any service has a route. */

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { complete } from "../../base/pausable.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { getWriterWarnings, rejectRenamedWriters, rejectSecondDatabaseServer } from "./writers.ts";
@@ -38,7 +39,7 @@ test.each([
 ])("decides whether a new name for %s is a second server", (_, before, after, withFile, withoutFile) => {
   const { state } = start(before).world;
   const spec = serviceSpec("new", [stack, ...after.split(" ")]);
-  expect(isRejected(() => rejectRenamedWriters(state, [spec], [...state.services()]))).toBe(withFile);
+  expect(isRejected(() => complete(rejectRenamedWriters(state, [spec], [...state.services()])))).toBe(withFile);
   expect(isRejected(() => rejectSecondDatabaseServer(state, spec))).toBe(withoutFile);
 });
 
@@ -95,7 +96,7 @@ test.each([
 test("rejects the same database server in a renamed stack", () => {
   const { state } = start(postgres).world;
   const spec = serviceSpec("new", `${stack}2 ${postgres}`.split(" "));
-  expect(() => rejectRenamedWriters(state, [spec], [])).toThrow("outside this stack");
+  expect(() => complete(rejectRenamedWriters(state, [spec], []))).toThrow("outside this stack");
   expect(() => rejectSecondDatabaseServer(state, spec)).toThrow("outside this stack");
 });
 

@@ -1,4 +1,5 @@
 import { precondition } from "../../base/error.ts";
+import type { Pausable } from "../../base/pausable.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
@@ -18,12 +19,21 @@ import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint
  */
 
 /** `leftovers` are the stack's services that are no longer in its compose file, and that the deploy does not remove. */
-export function rejectRenamedWriters(view: View, specs: readonly ServiceSpec[], leftovers: readonly Service[]): void {
-  for (const spec of specs) rejectServerOfOtherStack(view, spec);
-  for (const old of leftovers)
-    for (const spec of specs) {
+export function* rejectRenamedWriters(
+  view: View,
+  specs: readonly ServiceSpec[],
+  leftovers: readonly Service[],
+): Pausable<void> {
+  for (const spec of specs) {
+    rejectServerOfOtherStack(view, spec);
+    yield;
+  }
+  const writers = specs.filter((spec) => !view.serviceByName(spec.Name) && listWrittenMounts(spec).length > 0);
+  for (const old of leftovers.filter((each) => listWrittenMounts(getServingService(each).spec).length > 0))
+    for (const spec of writers) {
       const mount = findRenamedMount(view, spec, old);
       if (mount !== undefined) throw createRenameError(spec, old, mount);
+      yield;
     }
 }
 
@@ -73,10 +83,11 @@ function findRenamedMount(view: View, spec: ServiceSpec, old: Service): Mount | 
   if (old.removedAt !== undefined || isStopped(other) || view.serviceByName(spec.Name) !== undefined) return undefined;
   if (getPostgresDirectory(spec) !== getPostgresDirectory(other)) return undefined;
   const [sameImage, sameCommand] = [hasSameImage(spec, other), hasSameCommand(spec, other)];
-  return listSharedMounts(view, spec, other).find(
+  return listWrittenMounts(spec).find(
     (mount) =>
-      listWrittenMounts(other).some(({ Source, Target }) => Source === mount.Source && Target === mount.Target) &&
-      (isDatabaseDirectory(other, mount) ? sameImage || sameCommand : sameImage && sameCommand),
+      listWrittenMountsOf(other, mount.Source).some(({ Target }) => Target === mount.Target) &&
+      (isDatabaseDirectory(other, mount) ? sameImage || sameCommand : sameImage && sameCommand) &&
+      isShared(view, spec, mount, other),
   );
 }
 
@@ -112,26 +123,39 @@ export function isDatabaseDirectory(spec: ServiceSpec, { Target = "" }: Pick<Mou
 
 /** Returns the local volumes that the service's tasks keep open for writing. Jobs and disposable data are left out. */
 function listWrittenMounts(spec: ServiceSpec): readonly Mount[] {
+  const mounts = writtenMounts.get(spec) ?? findWrittenMounts(spec);
+  writtenMounts.set(spec, mounts);
+  return mounts;
+}
+
+const writtenMounts = new WeakMap<ServiceSpec, readonly Mount[]>();
+
+function findWrittenMounts(spec: ServiceSpec): readonly Mount[] {
   if (!keepsVolumes(spec) || isJob(spec) || spec.Mode.Replicated?.Replicas === 0) return [];
-  const sources = getNodeVolumeSources(spec.TaskTemplate);
+  const sources = new Set(getNodeVolumeSources(spec.TaskTemplate));
   return (spec.TaskTemplate.ContainerSpec.Mounts ?? []).filter(
-    ({ Source = "", ReadOnly }) => ReadOnly !== true && sources.includes(Source) && !/\.Task\.(ID|Name)/.test(Source),
+    ({ Source = "", ReadOnly }) => ReadOnly !== true && sources.has(Source) && !/\.Task\.(ID|Name)/.test(Source),
   );
 }
 
-/** Returns the mounts of `spec` whose files `other` can write to as well. */
-function listSharedMounts(view: View, spec: ServiceSpec, other: ServiceSpec): readonly Mount[] {
+const mountsBySource = new WeakMap<ServiceSpec, ReadonlyMap<string | undefined, readonly Mount[]>>();
+
+function listWrittenMountsOf(spec: ServiceSpec, source: string | undefined): readonly Mount[] {
+  const groups = mountsBySource.get(spec) ?? Map.groupBy(listWrittenMounts(spec), ({ Source }) => Source);
+  mountsBySource.set(spec, groups);
+  return groups.get(source) ?? [];
+}
+
+/** Whether `other` can also write to the files of this mount of `spec`. */
+function isShared(view: View, spec: ServiceSpec, mount: Mount, other: ServiceSpec): boolean {
   const getPath = ({ Source, VolumeOptions }: Mount): string =>
     `${Source}/${VolumeOptions?.Subpath ?? ""}/`.replace(/\/+$/, "/");
-  const otherPaths = listWrittenMounts(other)
-    .map(getPath)
-    .filter((path) => !/\{\{.*\.Service/s.test(path));
-  const shared = listWrittenMounts(spec).filter((mount) =>
-    otherPaths.some((path) => path.startsWith(getPath(mount)) || getPath(mount).startsWith(path)),
-  );
-  if (shared.length === 0) return [];
+  const own = getPath(mount);
+  const overlaps = (path: string): boolean =>
+    (path.startsWith(own) || own.startsWith(path)) && !/\{\{.*\.Service/s.test(path);
+  if (!listWrittenMountsOf(other, mount.Source).some((each) => overlaps(getPath(each)))) return false;
   const constraints = [spec, other].flatMap(({ TaskTemplate }) => getConstraints(TaskTemplate));
-  return [...view.nodes()].some((node) => satisfiesConstraints(constraints, node)) ? shared : [];
+  return [...view.nodes()].some((node) => satisfiesConstraints(constraints, node));
 }
 
 /** Returns warnings about the writers and empty copies that a new spec adds. An unchanged setup is not reported again. */
@@ -139,9 +163,9 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
   if (!keepsVolumes(spec) || switchLabel in spec.Labels) return [];
   const before = service && getRequestedService(service).spec;
   const describe = (each: ServiceSpec) => [...describeOtherWriters(view, each), ...describeStartFirst(each)];
-  const known = before === undefined ? [] : describe(before);
+  const known = new Set(before && describe(before));
   return [...new Set(describe(spec))]
-    .filter((warning) => !known.includes(warning))
+    .filter((warning) => !known.has(warning))
     .concat(describeAddedReplicas(view, spec, before));
 }
 
@@ -170,16 +194,20 @@ export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: S
  * is reported only if it already has data, and exactly one service has been writing to it.
  */
 function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] {
-  return listWrittenMounts(spec).flatMap((mount) => {
-    const { Source = "" } = mount;
-    const others = [...view.servicesMounting(Source)]
+  const groups = Map.groupBy(listWrittenMounts(spec), ({ Source = "" }) => Source);
+  return [...groups].flatMap(([Source, mounts]) => {
+    const users = [...view.servicesMounting(Source)]
       .filter((other) => other.removedAt === undefined && other.spec.Name !== spec.Name)
-      .map((other) => getServingService(other).spec)
-      .filter((other) => listSharedMounts(view, spec, other).includes(mount));
+      .map((other) => getServingService(other).spec);
+    const isWriter = (other: ServiceSpec): boolean => mounts.some((mount) => isShared(view, spec, mount, other));
     const isDatabase = (each: ServiceSpec): boolean =>
-      listWrittenMounts(each).some((own) => own.Source === Source && isDatabaseDirectory(each, own));
-    const endsExclusiveUse = others.length === 1 && [...view.volumesNamed(Source)].some(mayHoldLocalData);
-    const other = endsExclusiveUse || isDatabase(spec) ? others[0] : others.find(isDatabase);
+      listWrittenMountsOf(each, Source).some((own) => isDatabaseDirectory(each, own));
+    const first = users.find(isWriter);
+    if (first === undefined) return [];
+    const endsExclusiveUse =
+      [...view.volumesNamed(Source)].some(mayHoldLocalData) && !users.some((each) => each !== first && isWriter(each));
+    const other =
+      endsExclusiveUse || isDatabase(spec) ? first : users.find((each) => isDatabase(each) && isWriter(each));
     if (other === undefined) return [];
     // The caller may not have access to other stacks.
     const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];

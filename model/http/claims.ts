@@ -16,14 +16,14 @@ export interface HostClaim {
 }
 
 export function listHostClaims(routes: readonly HttpRoute[]): readonly HostClaim[] {
-  return routes.flatMap((route) =>
-    getAllHosts(route).map((host) => ({
-      label: getRouteLabel(route.name, route.hosts.includes(host) ? "host" : "redirect-from"),
-      host,
-      path: route.path.toLowerCase(),
-      tls: formatTls(route.tls),
-    })),
-  );
+  return routes.flatMap((route) => {
+    const [path, tls] = [route.path.toLowerCase(), formatTls(route.tls)];
+    const toClaims = (label: string, hosts: readonly string[]) => hosts.map((host) => ({ label, host, path, tls }));
+    return [
+      ...toClaims(getRouteLabel(route.name, "host"), route.hosts),
+      ...toClaims(getRouteLabel(route.name, "redirect-from"), route.redirectFrom),
+    ];
+  });
 }
 
 /**
@@ -46,6 +46,8 @@ export function findClaimConflict(
 /** Throws INVALID if two of a service's routes conflict with each other. */
 export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
   for (const claims of Map.groupBy(listHostClaims(routes), ({ host }) => host).values()) {
+    const isConsistent = claims.every(({ tls }) => tls === claims[0]?.tls);
+    if (isConsistent && new Set(claims.map(({ path }) => path)).size === claims.length) continue;
     for (const [index, claim] of claims.entries()) {
       const [conflict] = claims.slice(0, index).flatMap((other) => findClaimConflict(claim, other) ?? []);
       if (conflict !== undefined) throw invalid(conflict);
@@ -58,8 +60,8 @@ export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
  * dot.
  */
 export function getCoveringWildcard(host: string): string | undefined {
-  const wildcard = host.replace(/^[^.]+\./, "*.");
-  return wildcard === host ? undefined : wildcard;
+  const dot = host.indexOf(".");
+  return dot <= 0 || host.startsWith("*.") ? undefined : `*${host.slice(dot)}`;
 }
 
 /** A route's reference to a secret or config. */
@@ -97,6 +99,6 @@ export function listNewReferences(
   return listRouteReferences(routes).filter((reference) => !previousKeys.has(getKey(reference)));
 }
 
-function formatTls(tls: RouteTls): string {
+export function formatTls(tls: RouteTls): string {
   return tls.kind === "secret" ? `secret:${tls.secretName}` : tls.kind;
 }

@@ -2,6 +2,7 @@ import type { Labels } from "../cluster/meta.ts";
 import { getAutomaticRollback } from "../compat/services.ts";
 import type { Service } from "../service/service.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes, routeKeys } from "./route.ts";
+import { RouteIndex } from "./route-index.ts";
 import {
   findServingRoute,
   hasUrl,
@@ -29,7 +30,7 @@ export interface KeptAccess {
  */
 export function keepAccessRestrictions(previous: Labels, failed: Labels, others: readonly Labels[]): KeptAccess {
   const [restoredRoutes, failedRoutes] = [parseStoredRoutes(previous), parseStoredRoutes(failed)];
-  const otherRoutes = others.flatMap((each) => parseStoredRoutes(each));
+  const otherIndex = new RouteIndex(others.flatMap(listLabeledRoutes));
   const labels = { ...previous };
   for (const route of restoredRoutes) {
     const successors = route.hosts.flatMap((host) => findServingRoute(failedRoutes, host, route.path) ?? []);
@@ -43,11 +44,12 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels, others:
     const hostsByFallback = Map.groupBy(route.hosts, (host) => findServingRoute(restoredRoutes, host, route.path));
     for (const [fallback, allHosts] of hostsByFallback) {
       if (fallback === undefined) continue;
-      const hosts = allHosts.filter(
-        (host) =>
-          !hasUrl(fallback, host, route.path) &&
-          findServingRoute([...restoredRoutes, ...otherRoutes], host, route.path) === fallback,
-      );
+      const hosts = allHosts.filter((host) => {
+        const rival = otherIndex.find(host, route.path)?.route ?? fallback;
+        return (
+          !hasUrl(fallback, host, route.path) && findServingRoute([fallback, rival], host, route.path) === fallback
+        );
+      });
       const source = { labels: failed, route };
       if (hosts.length === 0 || isRestricted(labels, fallback.name, source)) continue;
       // A copy with a longer path would strip more than the previous version of the application expects.
@@ -58,7 +60,7 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels, others:
   }
   // The previous version has never served such a URL, and its tasks would not start if they had to open another port.
   const port = restoredRoutes[0]?.port;
-  for (const { source, hosts } of listExposedRoutes(labels, failed, others)) {
+  for (const { source, hosts } of listExposedRoutes({ ...labels }, failed, others)) {
     if (port === undefined) break;
     const name = findUnusedName(labels, source.route.name);
     const tls = failed[getRouteLabel(source.route.name, "tls")];
@@ -82,7 +84,7 @@ export function listExposedRoutes(
   others: readonly Labels[],
 ): readonly { readonly source: LabeledRoute; readonly hosts: readonly string[] }[] {
   const [own, otherRoutes] = [listLabeledRoutes(failed), others.flatMap(listLabeledRoutes)];
-  const urls = listWeakenedUrls([...own, ...otherRoutes], [...listLabeledRoutes(restored), ...otherRoutes]).filter(
+  const urls = listWeakenedUrls(own, listLabeledRoutes(restored), otherRoutes).filter(
     ({ host, path, source, fallback }) => own.includes(source) && !hasUrl(fallback.route, host, path),
   );
   return own.flatMap((source) => {

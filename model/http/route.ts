@@ -72,20 +72,29 @@ const objectNamePattern = /^[a-zA-Z0-9][\w.-]{0,63}$/;
 export function parseRoutes(labels: Labels): readonly HttpRoute[] {
   const names = new Set(Object.keys(labels).filter(isHttpLabel).map(parseRouteName));
   if (names.size > maxRoutes) throw invalid(`a service can have at most ${maxRoutes} routes (skein.http.* labels)`);
-  return [...names].sort().map((name) => parseRoute(name, labels));
+  // Routes often have the same hosts, which are then parsed, stored and indexed only once.
+  const hostLists = new Map<string, readonly string[] | undefined>();
+  const parseSharedHosts = (text: string): readonly string[] | undefined =>
+    hostLists.get(text) ?? hostLists.set(text, parseHosts(text)).get(text);
+  return [...names].sort().map((name) => parseRoute(name, labels, parseSharedHosts));
 }
 
 /**
  * Like `parseRoutes`, but returns an empty list if the labels are invalid. A different Skein version may have stored
- * such labels.
+ * such labels. The result is cached, so the labels must not be modified later.
  */
 export function parseStoredRoutes(labels: Labels): readonly HttpRoute[] {
+  let routes = storedRoutes.get(labels);
   try {
-    return parseRoutes(labels);
+    routes ??= parseRoutes(labels);
   } catch {
-    return [];
+    routes = [];
   }
+  storedRoutes.set(labels, routes);
+  return routes;
 }
+
+const storedRoutes = new WeakMap<Labels, readonly HttpRoute[]>();
 
 export function isHttpLabel(label: string): boolean {
   return label.startsWith(httpLabelPrefix);
@@ -114,7 +123,7 @@ function parseRouteName(label: string): string {
   );
 }
 
-function parseRoute(name: string, labels: Labels): HttpRoute {
+function parseRoute(name: string, labels: Labels, parseHostList: typeof parseHosts): HttpRoute {
   const fail = (key: RouteKey, problem: string): never => {
     throw invalid(`label ${getRouteLabel(name, key)}: ${problem}`);
   };
@@ -137,13 +146,13 @@ function parseRoute(name: string, labels: Labels): HttpRoute {
         `the list has more than ${maxListLength} items; shorten it${key === "allow" ? "" : ", or add another route"}`,
       );
   }
-  const hosts = readLabel("host", "a list of host names such as shop.example.com,*.example.org", parseHosts);
+  const hosts = readLabel("host", "a list of host names such as shop.example.com,*.example.org", parseHostList);
   if (hosts === undefined)
     throw invalid(`label ${getRouteLabel(name, "host")} is missing: set it to the route's host name`);
   const port = readLabel("port", "a port number from 1 to 65535", parsePort);
   if (port === undefined)
     throw invalid(`label ${getRouteLabel(name, "port")} is missing: set it to the port that the container listens on`);
-  const redirectFrom = readLabel("redirect-from", "a list of host names such as www.example.com", parseHosts) ?? [];
+  const redirectFrom = readLabel("redirect-from", "a list of host names such as www.example.com", parseHostList) ?? [];
   if (
     redirectFrom.length > 0 &&
     (hosts[0]?.startsWith("*") === true || redirectFrom.some((host) => hosts.includes(host)))

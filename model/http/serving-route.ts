@@ -2,13 +2,12 @@ import { isInRange, parseIpRange } from "../../base/ip/range.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getCoveringWildcard } from "./claims.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes } from "./route.ts";
+import { RouteIndex, type RouteUrl } from "./route-index.ts";
 
 export interface LabeledRoute {
   readonly labels: Labels;
   readonly route: HttpRoute;
 }
-
-type AccessRules = Pick<HttpRoute, "authSecretName" | "options"> & { readonly allow?: HttpRoute["allow"] | undefined };
 
 /** Selects a route as the proxy does: by the longest prefix, and by a wildcard only if no route of the host matches. */
 export function findServingRoute(routes: readonly HttpRoute[], host: string, path: string): HttpRoute | undefined {
@@ -20,20 +19,6 @@ export function findServingRoute(routes: readonly HttpRoute[], host: string, pat
   return findByHost(host) ?? findByHost(getCoveringWildcard(host));
 }
 
-/** Like `findServingRoute`, for the routes of several services. Of two equal routes, a protected route wins, and then the earlier route. */
-export function findLabeledRoute<T extends LabeledRoute>(all: readonly T[], host: string, path: string): T | undefined {
-  const routes = all.map(({ route }) => route).sort(compareByProtection);
-  const serving = findServingRoute(routes, host, path);
-  return all.find(({ route }) => route === serving);
-}
-
-/** Sorts the routes that have `allow`, `auth` or `forward-auth` first. */
-export function compareByProtection(left: AccessRules, right: AccessRules): number {
-  const isPublic = ({ allow, authSecretName, options }: AccessRules): boolean =>
-    (allow ?? authSecretName ?? options?.forwardAuth) === undefined;
-  return Number(isPublic(left)) - Number(isPublic(right));
-}
-
 export function listLabeledRoutes(labels: Labels): readonly LabeledRoute[] {
   return parseStoredRoutes(labels).map((route) => ({ labels, route }));
 }
@@ -43,44 +28,47 @@ export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
   return route.hosts.includes(host) && route.path.toLowerCase() === path.toLowerCase();
 }
 
-/**
- * Returns the route's own URLs, and the URLs within the route at which one of the `others` starts. The same route serves
- * everything between two such URLs.
- */
-export function listUrls(
-  { route }: LabeledRoute,
-  others: readonly LabeledRoute[],
-): readonly { readonly host: string; readonly path: string }[] {
-  return route.hosts.flatMap((host) => {
-    const isWildcard = host.startsWith("*");
-    const wildcard = getCoveringWildcard(host);
-    const urls = others.flatMap(({ route: other }) =>
-      other.hosts.flatMap((name) => {
-        const isCovered = isWildcard && getCoveringWildcard(name) === host;
-        if (!isCovered && name !== host && name !== wildcard) return [];
-        const path = other.path.length > route.path.length ? other.path : route.path;
-        const url = { host: isCovered ? name : host, path };
-        return findServingRoute([route], url.host, path) === undefined ? [] : [url];
-      }),
-    );
-    return [...new Map([{ host, path: route.path }, ...urls].map((url) => [url.host + url.path, url])).values()];
-  });
+interface WeakenedUrl extends RouteUrl {
+  readonly source: LabeledRoute;
+  readonly fallback: LabeledRoute;
 }
 
-/** Returns the URLs that a route of `before` protects, and that a less restricted route serves `after` a change. */
-export function listWeakenedUrls<T extends LabeledRoute>(
-  before: readonly T[],
-  after: readonly T[],
-): readonly { readonly host: string; readonly path: string; readonly source: T; readonly fallback: T }[] {
-  return before
-    .filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0)
-    .flatMap((source) =>
-      listUrls(source, after).flatMap(({ host, path }) => {
-        const fallback = findLabeledRoute(after, host, path);
-        const isWeakened = fallback !== undefined && isLessRestricted(fallback, source);
-        return isWeakened && findLabeledRoute(before, host, path) === source ? [{ host, path, source, fallback }] : [];
-      }),
-    );
+/**
+ * Returns the URLs that a route protects, and that a less restricted route serves once the routes `before` are replaced
+ * by the routes `after`. The `others` do not change.
+ */
+export function listWeakenedUrls(
+  before: readonly LabeledRoute[],
+  after: readonly LabeledRoute[],
+  others: readonly LabeledRoute[],
+): readonly WeakenedUrl[] {
+  const describe = ({ labels, route }: LabeledRoute): string =>
+    JSON.stringify([route.hosts, route.path, listAccessLabels(labels, route.name)]);
+  const isSame = before.length === after.length && before.map(describe).join() === after.map(describe).join();
+  if (isSame) return [];
+  const [old, updated] = [new RouteIndex([...before, ...others]), new RouteIndex([...after, ...others])];
+  const added = new RouteIndex(after);
+  const weakened: WeakenedUrl[] = [];
+  const check = (source: LabeledRoute, urls: Iterable<RouteUrl>): void => {
+    for (const { host, path } of urls) {
+      const fallback = old.find(host, path) === source ? updated.find(host, path) : undefined;
+      if (fallback !== undefined && isLessRestricted(fallback, source)) weakened.push({ host, path, source, fallback });
+    }
+  };
+  for (const source of before.filter(isProtected)) check(source, updated.listUrls(source.route));
+  // An unchanged route can lose a URL only to a new route. A new route with a shorter prefix wins only against a wildcard.
+  for (const source of others.filter(isProtected)) {
+    const { path, hosts } = source.route;
+    const isWildcard = hosts.some((host) => host.startsWith("*"));
+    const above = added.listAbove(path).filter(({ route }) => isWildcard || route.path.length === path.length);
+    if ([...above, ...added.listBelow(path)].some((rival) => isLessRestricted(rival, source)))
+      check(source, added.listUrls(source.route));
+  }
+  return weakened;
+}
+
+export function isProtected({ labels, route }: LabeledRoute): boolean {
+  return listAccessLabels(labels, route.name).length > 0;
 }
 
 export function listAccessLabels(
@@ -110,8 +98,14 @@ export function listMissingRestrictions(
  * authentication endpoint.
  */
 export function isLessRestricted(other: LabeledRoute, route: LabeledRoute): boolean {
-  return listMissingRestrictions(other.labels, other.route.name, route).length > 0;
+  // A check compares the same two routes for each of their hosts, and comparing allow lists is slow.
+  const results = comparisons.get(route) ?? new WeakMap<LabeledRoute, boolean>();
+  const result = results.get(other) ?? listMissingRestrictions(other.labels, other.route.name, route).length > 0;
+  comparisons.set(route, results.set(other, result));
+  return result;
 }
+
+const comparisons = new WeakMap<LabeledRoute, WeakMap<LabeledRoute, boolean>>();
 
 /** Whether every block of the allow list is within one of the `others`. */
 function isNarrower(allowList: string, others: readonly string[]): boolean {

@@ -1,5 +1,6 @@
 import { omit } from "../../base/collections.ts";
 import { precondition } from "../../base/error.ts";
+import { filterPausably, flatMapPausably, type Pausable } from "../../base/pausable.ts";
 import { proxyPorts } from "../http/claims.ts";
 import { isReservation } from "../http/reservation.ts";
 import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
@@ -44,42 +45,43 @@ export interface DeployOrder {
 }
 
 /** Returns the steps of a deploy or rollback. Throws if there is a cycle, or if no order keeps protected routes protected. */
-export function orderDeploy(input: OrderInput): DeployOrder {
+export function* orderDeploy(input: OrderInput): Pausable<DeployOrder> {
   const { services, existing, pruned } = input;
   const specs = services.map(({ spec }) => spec);
-  const orphans = existing.filter(({ Name }) => pruned.includes(Name));
-  const allHandovers = listHandovers(specs, existing);
-  const serving = orphans.filter((spec) => staysUntilSuccess(spec, specs, existing, allHandovers));
-  const predecessors = orphans.filter(
-    (spec) => !serving.includes(spec) && allHandovers.some(({ last }) => last === spec.Name),
-  );
-  const obsolete = orphans.filter((spec) => !serving.includes(spec) && !predecessors.includes(spec));
-  const remaining = existing.filter((spec) => !obsolete.includes(spec));
-  const handovers = obsolete.length === 0 ? allHandovers : listHandovers(specs, remaining);
-  const reservations = listReservations(specs, remaining);
+  const prunedNames = new Set(pruned);
+  const orphans = existing.filter(({ Name }) => prunedNames.has(Name));
+  const allHandovers = yield* listHandovers(specs, existing);
+  const serving = orphans.length === 0 ? [] : yield* listServingOrphans(orphans, specs, existing, allHandovers);
+  const [servingSpecs, lastNames] = [new Set(serving), new Set(allHandovers.map(({ last }) => last))];
+  const predecessors = orphans.filter((spec) => !servingSpecs.has(spec) && lastNames.has(spec.Name));
+  const obsolete = new Set(orphans.filter((spec) => !servingSpecs.has(spec) && !lastNames.has(spec.Name)));
+  const remaining = existing.filter((spec) => !obsolete.has(spec));
+  const handovers = obsolete.size === 0 ? allHandovers : yield* listHandovers(specs, remaining);
+  const reservations = yield* listReservations(specs, remaining);
 
   const graph = new DependencyGraph(new Map(services.map(({ spec, dependsOn }) => [spec.Name, dependsOn])));
-  for (const handover of handovers) addHandover(graph, handover, input);
-  const portDonors = addPortDependencies(graph, specs, existing);
-  addAuthDependencies(graph, specs, existing);
-  const laterReleases = addReleaseDependencies(graph, { stack: input.stack, specs, existing, portDonors });
+  for (const handover of handovers) {
+    addHandover(graph, handover, input);
+    yield;
+  }
+  const portDonors = yield* addPortDependencies(graph, specs, existing);
+  yield* addAuthDependencies(graph, specs, existing);
+  const laterReleases = yield* addReleaseDependencies(graph, { stack: input.stack, specs, existing, portDonors });
 
   const successors = handovers.filter(({ last }) => predecessors.some(({ Name }) => Name === last));
   const steps: readonly DeployStep[] = [
     ...predecessors.map(({ Name: name }) => ({ kind: "stop", name }) as const),
-    ...toRemovals(obsolete),
+    ...(yield* toRemovals([...obsolete])),
     ...reservations.map(({ Name: name }) => ({ kind: "reserve", name }) as const),
-    ...graph
-      .listGroups()
-      .flatMap((group) => [
-        ...toWait(graph.listDependencies(group, "running"), graph.listDependencies(group, "released")),
-        ...group.map((name) => ({ kind: "write", name }) as const),
-      ]),
+    ...(yield* flatMapPausably(yield* graph.listGroups(), (group) => [
+      ...toWait(graph.listDependencies(group, "running"), graph.listDependencies(group, "released")),
+      ...group.map((name) => ({ kind: "write", name }) as const),
+    ])),
     ...toWait([...new Set(successors.map(({ first }) => first))], []),
-    ...toRemovals(predecessors),
+    ...(yield* toRemovals(predecessors)),
     ...(reservations.length > 0 || existing.some(isReservation) ? [{ kind: "unreserve" } as const] : []),
     { kind: "verify" },
-    ...toRemovals(serving),
+    ...(yield* toRemovals(serving)),
   ];
   return { steps, reservations, handovers, laterReleases };
 }
@@ -93,44 +95,67 @@ function toWait(running: readonly string[], released: readonly string[]): readon
   return running.length + released.length === 0 ? [] : [{ kind: "wait", running, released }];
 }
 
-function toRemovals(specs: readonly OrderedSpec[]): readonly DeployStep[] {
-  return sortForRemoval(specs.map((Spec) => ({ Spec }))).map(({ Spec }) => ({ kind: "remove", name: Spec.Name }));
+function* toRemovals(specs: readonly OrderedSpec[]): Pausable<readonly DeployStep[]> {
+  return (yield* sortForRemoval(specs.map((Spec) => ({ Spec })))).map(({ Spec }) => ({
+    kind: "remove",
+    name: Spec.Name,
+  }));
 }
 
 /**
  * A pruned service keeps running until the deploy has succeeded, so that a deploy that fails or is aborted has not
  * removed it. The exceptions are a service that blocks another service, and one whose route would weaken a protected URL.
  */
-function staysUntilSuccess(
-  orphan: OrderedSpec,
+function* listServingOrphans(
+  orphans: readonly OrderedSpec[],
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
   handovers: readonly Handover[],
-): boolean {
-  const findCurrent = ({ Name }: OrderedSpec): OrderedSpec | undefined => existing.find((spec) => spec.Name === Name);
-  if (specs.some((spec) => blocks(orphan, spec, findCurrent(spec)))) return false;
-  const hosts = listHosts(orphan);
-  return (
-    specs.flatMap(listHosts).some((host) => hosts.includes(host)) ||
-    existing.some(({ Labels }) => listAuthServices(Labels).includes(orphan.Name)) ||
-    !handovers.some(({ first, last }) => first === orphan.Name || last === orphan.Name)
+): Pausable<readonly OrderedSpec[]> {
+  const blocks = yield* createBlockingCheck(specs, existing);
+  const hosts = new Set(yield* flatMapPausably(specs, listHosts));
+  const authServices = new Set(existing.flatMap(({ Labels }) => listAuthServices(Labels)));
+  const ordered = new Set(handovers.flatMap(({ first, last }) => [first, last]));
+  return yield* filterPausably(
+    orphans,
+    (orphan) =>
+      !blocks(orphan) &&
+      (listHosts(orphan).some((host) => hosts.has(host)) || authServices.has(orphan.Name) || !ordered.has(orphan.Name)),
   );
 }
 
-/** Whether `spec` takes over a port, data or a DNS name from the pruned service, or may need its reserved resources. */
-function blocks(orphan: OrderedSpec, spec: OrderedSpec, current: OrderedSpec | undefined): boolean {
-  const takesOver = (list: (each: OrderedSpec) => readonly string[]): boolean =>
-    list(spec).some((item) => list(orphan).includes(item) && (current === undefined || !list(current).includes(item)));
+/** The check returns whether a spec takes over a port, data or a DNS name from a pruned service, or may need its reserved resources. */
+function* createBlockingCheck(
+  specs: readonly OrderedSpec[],
+  existing: readonly OrderedSpec[],
+): Pausable<(orphan: OrderedSpec) => boolean> {
+  const currentByName = new Map(existing.map((spec) => [spec.Name, spec]));
+  const listAdded = (list: (each: OrderedSpec) => readonly string[]): Pausable<readonly string[]> =>
+    flatMapPausably(specs, (spec) => {
+      const current = currentByName.get(spec.Name);
+      const known = new Set(current && list(current));
+      return list(spec).filter((item) => !known.has(item));
+    });
+  const [sources, aliases] = [new Set(yield* listAdded(listDataSources)), new Set(yield* listAdded(listAliases))];
+  const ports = new Set(yield* flatMapPausably(specs, listPorts));
   // The ports of a task on the host's network are unknown.
   const mayListen = (each: OrderedSpec): boolean => usesHostNetwork(each) || listPorts(each).length > 0;
-  const hasUnknownPorts = current === undefined && [orphan, spec].some(usesHostNetwork);
-  return (
-    listPorts(orphan).some((port) => listPorts(spec).some((other) => conflicts(port, other))) ||
-    (hasUnknownPorts && [orphan, spec].every(mayListen)) ||
-    takesOver(listDataSources) ||
-    takesOver(({ TaskTemplate }) => (TaskTemplate.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases)) ||
-    [orphan, spec].every(({ TaskTemplate }) => Object.values(TaskTemplate.Resources?.Reservations ?? {}).some(Boolean))
-  );
+  const newListeners = specs.filter((spec) => !currentByName.has(spec.Name) && mayListen(spec));
+  const [addsHostListener, needsResources] = [newListeners.some(usesHostNetwork), specs.some(reservesResources)];
+  return (orphan) =>
+    listPorts(orphan).some((port) => listConflictingPorts(port).some((other) => ports.has(other))) ||
+    (usesHostNetwork(orphan) ? newListeners.length > 0 : addsHostListener && mayListen(orphan)) ||
+    listDataSources(orphan).some((source) => sources.has(source)) ||
+    listAliases(orphan).some((alias) => aliases.has(alias)) ||
+    (needsResources && reservesResources(orphan));
+}
+
+function listAliases({ TaskTemplate }: OrderedSpec): readonly string[] {
+  return (TaskTemplate.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases);
+}
+
+function reservesResources({ TaskTemplate }: OrderedSpec): boolean {
+  return Object.values(TaskTemplate.Resources?.Reservations ?? {}).some(Boolean);
 }
 
 function usesHostNetwork({ TaskTemplate }: OrderedSpec): boolean {
@@ -147,12 +172,12 @@ function listPorts({ EndpointSpec, Labels }: OrderedSpec): readonly string[] {
 }
 
 /** Routes share the proxy's ports with each other, but not with a published port. */
-function conflicts(left: string, right: string): boolean {
-  return left.replace("route", "tcp") === right || left === right.replace("route", "tcp");
+function listConflictingPorts(port: string): readonly string[] {
+  return port.startsWith("route") ? [port.replace("route", "tcp")] : [port, port.replace("tcp", "route")];
 }
 
 function listHosts({ Labels }: OrderedSpec): readonly string[] {
-  return parseStoredRoutes(Labels).flatMap(({ hosts }) => hosts);
+  return [...new Set(parseStoredRoutes(Labels).flatMap(({ hosts }) => hosts))];
 }
 
 function addHandover(graph: DependencyGraph, handover: Handover, { stack, pruned }: OrderInput): void {
@@ -175,19 +200,19 @@ function addHandover(graph: DependencyGraph, handover: Handover, { stack, pruned
  * A port that moves between services must be free first. A rollback needs the opposite order of its deploy. Returns the
  * services that pass on a port.
  */
-function addPortDependencies(
+function* addPortDependencies(
   graph: DependencyGraph,
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
-): readonly string[] {
+): Pausable<readonly string[]> {
   const donors: string[] = [];
-  const portsAfter = new Map(specs.map((spec) => [spec.Name, listPorts(spec)]));
+  const portsAfter = new Map(specs.map((spec) => [spec.Name, new Set(listPorts(spec))]));
   for (const spec of existing) {
-    const freed = listPorts(spec).filter((port) => portsAfter.get(spec.Name)?.includes(port) === false);
+    const freed = listPorts(spec).filter((port) => portsAfter.get(spec.Name)?.has(port) === false);
+    yield;
     if (freed.length === 0) continue;
-    const takers = [...portsAfter].filter(([, ports]) =>
-      ports.some((port) => freed.some((other) => conflicts(port, other))),
-    );
+    const wanted = new Set(freed.flatMap(listConflictingPorts));
+    const takers = [...portsAfter].filter(([, ports]) => [...ports].some((port) => wanted.has(port)));
     graph.addDependents(
       spec.Name,
       takers.map(([name]) => name),
@@ -199,13 +224,14 @@ function addPortDependencies(
 }
 
 /** A route that switches to a new authentication service would deny all requests until that service has started. */
-function addAuthDependencies(
+function* addAuthDependencies(
   graph: DependencyGraph,
   specs: readonly OrderedSpec[],
   existing: readonly OrderedSpec[],
-): void {
+): Pausable<void> {
   const labelsBefore = new Map(existing.map(({ Name, Labels }) => [Name, Labels]));
   for (const { Name, Labels } of specs) {
+    yield;
     // Protection for a public service must not wait.
     if (listAuthServices(labelsBefore.get(Name) ?? {}).length === 0) continue;
     for (const target of listAuthServices(Labels))

@@ -1,3 +1,4 @@
+import { filterPausably, type Pausable } from "../../base/pausable.ts";
 import { releaseLabels } from "../release/release-command.ts";
 import type { DependencyGraph } from "./dependency-graph.ts";
 import type { OrderedSpec } from "./spec.ts";
@@ -14,29 +15,40 @@ interface ReleaseInput {
  * Keeps new code away from a database that has not been migrated. The release commands of one image run one at a time,
  * and all of them precede the rollouts. Returns `DeployOrder.laterReleases`.
  */
-export function addReleaseDependencies(
+export function* addReleaseDependencies(
   graph: DependencyGraph,
   { stack, specs, existing, portDonors }: ReleaseInput,
-): ReadonlyMap<string, readonly string[]> {
+): Pausable<ReadonlyMap<string, readonly string[]>> {
   const existingNames = new Set(existing.map(({ Name }) => Name));
   const releases = specs.filter(({ Labels }) => Labels[releaseLabels.command] !== undefined);
   // Two new services start together: there is no old version to protect, and the command may need the other service.
   const listPeers = (spec: OrderedSpec, candidates: readonly OrderedSpec[]): readonly string[] =>
-    candidates
+    (existingNames.has(spec.Name) ? candidates : candidates.filter(({ Name }) => existingNames.has(Name)))
       .filter((other) => other !== spec && hasSameImage(spec, other))
-      .map(({ Name }) => Name)
-      .filter((name) => existingNames.has(name) || existingNames.has(spec.Name));
-  for (const spec of releases) addAwaitedServices(graph, stack, spec);
-  for (const spec of releases) graph.addDependents(spec.Name, listPeers(spec, specs), "released");
+      .map(({ Name }) => Name);
+  for (const spec of releases) {
+    addAwaitedServices(graph, stack, spec);
+    yield;
+  }
+  if (existing.length === 0) return new Map();
+  for (const spec of releases) {
+    graph.addDependents(spec.Name, listPeers(spec, specs), "released");
+    yield;
+  }
 
   const laterReleases = new Map<string, readonly string[]>();
   for (const spec of releases.filter(({ Name }) => !portDonors.includes(Name))) {
-    const [later, users] = [graph.listDependents(spec.Name, "released"), graph.listDependents(spec.Name, "running")];
+    const [later, users] = [
+      new Set(graph.listDependents(spec.Name, "released")),
+      graph.listDependents(spec.Name, "running"),
+    ];
     // Every step that waits for this rollout must come after the later command, or the deploy would deadlock.
-    const names = listPeers(spec, releases).filter(
-      (name) => later.includes(name) && graph.addDependents(name, users, "released"),
+    const names = yield* filterPausably(
+      listPeers(spec, releases),
+      (name) => later.has(name) && graph.addDependents(name, users, "released"),
     );
     if (names.length > 0) laterReleases.set(spec.Name, names);
+    yield;
   }
   return laterReleases;
 }

@@ -1,16 +1,8 @@
+import type { Pausable } from "../../base/pausable.ts";
 import { isReservation } from "../http/reservation.ts";
-import {
-  findLabeledRoute,
-  findServingRoute,
-  isLessRestricted,
-  type LabeledRoute,
-  listAccessLabels,
-  listLabeledRoutes,
-  listUrls,
-} from "../http/serving-route.ts";
-import type { NamedLabels } from "./spec.ts";
-
-type NamedRoute = LabeledRoute & { readonly name: string };
+import { RouteIndex } from "../http/route-index.ts";
+import { findServingRoute, hasUrl, isLessRestricted, isProtected } from "../http/serving-route.ts";
+import { listNamedRoutes, type NamedLabels, type NamedRoute } from "./spec.ts";
 
 /** Two services that must change in this order, because a less restricted route would otherwise get a protected URL. */
 export interface Handover {
@@ -22,37 +14,49 @@ export interface Handover {
 }
 
 /** Returns the order in which a deploy keeps every URL protected that is protected both before and after it. */
-export function listHandovers(specs: readonly NamedLabels[], existing: readonly NamedLabels[]): readonly Handover[] {
-  const listRoutes = ({ Name: name, Labels }: NamedLabels): readonly NamedRoute[] =>
-    listLabeledRoutes(Labels).map((route) => ({ ...route, name }));
-  const before = existing.filter((spec) => !isReservation(spec)).flatMap(listRoutes);
-  if (before.every(({ labels, route }) => listAccessLabels(labels, route.name).length === 0)) return [];
-  const after = specs.flatMap(listRoutes);
+export function* listHandovers(
+  specs: readonly NamedLabels[],
+  existing: readonly NamedLabels[],
+): Pausable<readonly Handover[]> {
+  const before = yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec)));
+  if (!before.some(isProtected)) return [];
+  const after = yield* listNamedRoutes(specs);
   // The URLs of the new routes count too, because such a route can take a part of a protected prefix or wildcard.
   const all = [...before, ...after];
-  const urls = new Map(
-    all
-      .filter(({ labels, route }) => listAccessLabels(labels, route.name).length > 0)
-      .flatMap((route) => listUrls(route, all).map((url) => [url.host + url.path, url])),
-  );
-  return [...urls.values()].flatMap(({ host, path }) => listUrlHandovers(host, path, before, after));
+  const [old, updated, both] = [new RouteIndex(before), new RouteIndex(after), new RouteIndex(all)];
+  // Many URLs can require the same order, and the first URL is enough for an error message.
+  const handovers = new Map<string, Handover>();
+  for (const { route } of all.filter(isProtected))
+    for (const { host, path } of both.listUrls(route)) {
+      for (const each of listUrlHandovers(host, path, old.listMatches(host, path), updated.listMatches(host, path)))
+        if (!handovers.has(`${each.first} ${each.last}`)) handovers.set(`${each.first} ${each.last}`, each);
+      yield;
+    }
+  return [...handovers.values()];
 }
 
+/** `before` and `after` hold the routes that match the URL. The first route of each list serves it. */
 function listUrlHandovers(
   host: string,
   path: string,
-  allBefore: readonly NamedRoute[],
-  allAfter: readonly NamedRoute[],
+  before: readonly NamedRoute[],
+  after: readonly NamedRoute[],
 ): readonly Handover[] {
-  const isMatch = ({ route }: NamedRoute): boolean => findServingRoute([route], host, path) !== undefined;
+  const [[current, rival], [successor]] = [before, after];
+  if (current === undefined || successor === undefined) return [];
+  const isUnmoved = current.name === successor.name && current.route.path === successor.route.path;
+  // The common case, which the rules below would also skip: the service keeps its only route for exactly this URL.
+  if (
+    isUnmoved &&
+    rival?.route.path.length !== path.length &&
+    [current, successor].every((each) => hasUrl(each.route, host, path))
+  )
+    return [];
   // Of two routes with the same URL, either can win, depending on the age of their services.
   const canWin = (route: NamedRoute, other: NamedRoute): boolean =>
     findServingRoute([route.route, other.route], host, path) === route.route;
-  const [before, after] = [allBefore.filter(isMatch), allAfter.filter(isMatch)];
-  const successor = findLabeledRoute(after, host, path);
-  if (successor === undefined) return [];
   return before
-    .filter((source) => before.every((other) => canWin(source, other)))
+    .filter((source) => canWin(source, current))
     .filter((source) => source.name !== successor.name || !canWin(successor, source) || !canWin(source, successor))
     .flatMap((source) => {
       const isWeak = (other: NamedRoute): boolean =>

@@ -1,17 +1,11 @@
+import { flatMapPausably, type Pausable } from "../../base/pausable.ts";
 import { getReservationName, isReservation } from "../http/reservation.ts";
 import { getRouteLabel } from "../http/route.ts";
-import {
-  findLabeledRoute,
-  hasUrl,
-  isLessRestricted,
-  type LabeledRoute,
-  listAccessLabels,
-  listLabeledRoutes,
-  listUrls,
-} from "../http/serving-route.ts";
+import { RouteIndex } from "../http/route-index.ts";
+import { hasUrl, isLessRestricted, isProtected, type LabeledRoute } from "../http/serving-route.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { imageLabel } from "../service/compose-origin.ts";
-import type { NamedLabels, OrderedSpec } from "./spec.ts";
+import { listNamedRoutes, type NamedLabels, type NamedRoute, type OrderedSpec } from "./spec.ts";
 
 /** A service without tasks, which holds a URL until its protected route exists. */
 export interface ReservationSpec extends NamedLabels {
@@ -24,61 +18,46 @@ export interface ReservationSpec extends NamedLabels {
 }
 
 /** Returns a reservation for each service with a new protected route that another service could serve in the meantime. */
-export function listReservations(
+export function* listReservations(
   specs: readonly OrderedSpec[],
   existing: readonly NamedLabels[],
-): readonly ReservationSpec[] {
-  const before = existing.filter((spec) => !isReservation(spec)).flatMap(({ Labels }) => listLabeledRoutes(Labels));
-  const after = specs.flatMap(({ Labels }) => listLabeledRoutes(Labels));
-  const isExposed = (source: LabeledRoute, host: string, path: string): boolean => {
-    if (findLabeledRoute(after, host, path) !== source) return false;
-    const current = findLabeledRoute(before, host, path);
+): Pausable<readonly ReservationSpec[]> {
+  const before = new RouteIndex(yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec))));
+  const routes = yield* listNamedRoutes(specs);
+  const after = new RouteIndex(routes);
+  const isExposed = (source: NamedRoute, host: string, path: string): boolean => {
+    if (after.find(host, path) !== source) return false;
+    const current = before.find(host, path);
     // The order of the handovers protects such a URL.
     if (current !== undefined && !isLessRestricted(current, source)) return false;
     // A service that only changes its users or its allow list keeps the URL in a single update.
-    if (current !== undefined && hasUrl(current.route, host, path) && isProtected(current)) {
-      if (getServiceName(existing, current) === getServiceName(specs, source)) return false;
-    }
-    return after.some(
-      (other) =>
-        other.labels !== source.labels &&
-        findLabeledRoute([other], host, path) !== undefined &&
-        isLessRestricted(other, source),
-    );
+    if (current?.name === source.name && hasUrl(current.route, host, path) && isProtected(current)) return false;
+    return after.listMatches(host, path).some((other) => other.name !== source.name && isLessRestricted(other, source));
   };
-  const exposed = after
-    .filter(isProtected)
-    .filter((source) => listUrls(source, after).some(({ host, path }) => isExposed(source, host, path)));
-  return specs.flatMap((spec) => {
-    const routes = exposed.filter(({ labels }) => labels === spec.Labels);
-    return routes.length === 0 ? [] : [toReservation(spec, routes)];
+  const exposed: NamedRoute[] = [];
+  for (const source of routes.filter(isProtected))
+    for (const { host, path } of after.listUrls(source.route)) {
+      yield;
+      if (!isExposed(source, host, path)) continue;
+      exposed.push(source);
+      break;
+    }
+  const exposedByName = Map.groupBy(exposed, ({ name }) => name);
+  return yield* flatMapPausably(specs, (spec) => {
+    const own = exposedByName.get(spec.Name);
+    return own === undefined ? [] : [toReservation(spec, own)];
   });
 }
 
 /** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */
-export function listUnusedReservations<Service extends { readonly Spec: NamedLabels }>(
+export function* listUnusedReservations<Service extends { readonly Spec: NamedLabels }>(
   services: readonly Service[],
   specs: readonly OrderedSpec[],
-): readonly Service[] {
-  const deployed = services.map(({ Spec }) => Spec).filter(({ Name }) => specs.some((spec) => spec.Name === Name));
-  const neededNames = listReservations(specs, deployed).map(({ Name }) => Name);
-  return filterReservations(services).filter(
-    ({ Spec }) => !neededNames.includes(Spec.Name) && !deployed.includes(Spec),
-  );
-}
-
-function filterReservations<Service extends { readonly Spec: NamedLabels }>(
-  services: readonly Service[],
-): readonly Service[] {
-  return services.filter(({ Spec }) => isReservation(Spec));
-}
-
-function isProtected({ labels, route }: LabeledRoute): boolean {
-  return listAccessLabels(labels, route.name).length > 0;
-}
-
-function getServiceName(specs: readonly NamedLabels[], { labels }: LabeledRoute): string | undefined {
-  return specs.find(({ Labels }) => Labels === labels)?.Name;
+): Pausable<readonly Service[]> {
+  const names = new Set(specs.map(({ Name }) => Name));
+  const deployed = services.map(({ Spec }) => Spec).filter(({ Name }) => names.has(Name));
+  const neededNames = new Set((yield* listReservations(specs, deployed)).map(({ Name }) => Name));
+  return services.filter(({ Spec }) => isReservation(Spec) && !neededNames.has(Spec.Name) && !names.has(Spec.Name));
 }
 
 function toReservation({ Name, Labels, TaskTemplate }: OrderedSpec, routes: readonly LabeledRoute[]): ReservationSpec {

@@ -1,5 +1,7 @@
+import { flatMapPausably, type Pausable } from "../../base/pausable.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { parseStoredRoutes } from "../http/route.ts";
+import { type LabeledRoute, listLabeledRoutes } from "../http/serving-route.ts";
 import { isDataMount, type MountFields } from "../service/mount-kind.ts";
 
 export interface NamedLabels {
@@ -30,4 +32,13 @@ export function listDataSources({ TaskTemplate }: OrderedSpec): readonly string[
 /** Returns the services that the `forward-auth` labels of a service name. */
 export function listAuthServices(labels: Labels): readonly string[] {
   return parseStoredRoutes(labels).flatMap(({ options }) => options?.forwardAuth?.serviceName ?? []);
+}
+
+/** A route with the name of its service. */
+export type NamedRoute = LabeledRoute & { readonly name: string };
+
+export function listNamedRoutes(specs: readonly NamedLabels[]): Pausable<readonly NamedRoute[]> {
+  return flatMapPausably(specs, ({ Name: name, Labels }) =>
+    listLabeledRoutes(Labels).map((each) => ({ ...each, name })),
+  );
 }

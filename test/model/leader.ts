@@ -1,6 +1,7 @@
 import { type Instant, never } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type Id } from "../../base/id.ts";
+import { complete } from "../../base/pausable.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
 import { managerFeatures } from "../../manager/control/test/features.ts";
 import { IncrementalPlanner } from "../../manager/io/leader/planning.ts";
@@ -75,12 +76,14 @@ export class Leader {
   turn(inputs: readonly Input[] = []) {
     this.now += 1;
     const context = { now: this.now, mint: this.#mint, voters: [], features: managerFeatures };
-    const { outcomes, entry, wakeAt } = runPlanningCycle(this.state, inputs, {
-      context,
-      plan: (draft) => this.#planning.plan(draft, context),
-      quarantine: (error) => this.log.push(...this.#planning.quarantine(error, this.now)),
-      onInternalError: ({ message }) => this.log.push(message),
-    });
+    const { outcomes, entry, wakeAt } = complete(
+      runPlanningCycle(this.state, inputs, {
+        context,
+        plan: (draft) => this.#planning.plan(draft, context),
+        quarantine: (error) => this.log.push(...this.#planning.quarantine(error, this.now)),
+        onInternalError: ({ message }) => this.log.push(message),
+      }),
+    );
     this.#planning.markCommitted();
     this.wakeAt = wakeAt;
     if (entry !== undefined) this.#updateAssignments(apply(this.state, { index: this.state.index + 1, ...entry }));

@@ -1,3 +1,4 @@
+import { complete } from "../../../base/pausable.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
 import { sortForRemoval } from "../../../model/stack/removal-order.ts";
@@ -22,5 +23,5 @@ export function findOrphans(
 
 /** Sorts services by name, except where that order of removal would expose a protected route. */
 export function orderRemovals(services: readonly Service[]): readonly Service[] {
-  return sortForRemoval(services.toSorted((left, right) => compareStrings(left.Spec.Name, right.Spec.Name)));
+  return complete(sortForRemoval(services.toSorted((left, right) => compareStrings(left.Spec.Name, right.Spec.Name))));
 }

@@ -1,3 +1,4 @@
+import type { Pausable } from "../../../base/pausable.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { CommandEnvelope, CommandResult, CoreCommand } from "../../../model/cluster/command.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
@@ -19,8 +20,11 @@ export interface CommandDefinition<Input> {
   readonly audit: { [Table in TableName]: AuditRule<Input, Table> }[TableName] | "none";
   /** Set if the command changes services only by executing other commands, each of which is authorized on its own. */
   readonly isCompound?: true;
-  /** Writes the changes to the draft. The draft is discarded if this function throws. */
-  readonly apply: (draft: Draft, command: Input, context: Context) => CommandResult;
+  /**
+   * Writes the changes to the draft. The draft is discarded if this function throws. A command that can take long returns
+   * a pausable computation. The cluster state does not change during its pauses.
+   */
+  readonly apply: (draft: Draft, command: Input, context: Context) => CommandResult | Pausable<CommandResult>;
 }
 
 /** Has a definition for every kind of command in the union. */

@@ -37,7 +37,7 @@ import {
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
-import type { ServiceCheck } from "../../features/feature.ts";
+import { isRevisionStep, type ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
@@ -270,8 +270,7 @@ export function validateAndResolveSpec(
 /** Lets each feature check a spec that `validateAndResolveSpec` returned. Throws, or returns warnings. */
 export function checkWithFeatures(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
   const warnings = check.context.features.flatMap(({ checkService }) => checkService?.(draft, spec, check) ?? []);
-  // A step of a stack revision can fail, but the revision warns only about its final state.
-  return check.context.execute !== undefined && check.beforeRevision === undefined ? [] : warnings;
+  return isRevisionStep(check) ? [] : warnings;
 }
 
 /**

@@ -67,7 +67,9 @@ export const commands: CommandTable<StackCommand> = {
     access,
     audit: "none",
     isCompound: true,
-    apply: (draft, { id }, context) => ({ warnings: [], hasMore: advance(draft, id, context) }),
+    *apply(draft, { id }, context) {
+      return { warnings: [], hasMore: yield* advance(draft, id, context) };
+    },
   },
   restartStackTimeout: {
     access: "admin",
@@ -82,10 +84,10 @@ export const commands: CommandTable<StackCommand> = {
     access: "admin",
     audit: "none",
     isCompound: true,
-    apply: (draft, { id, revision: number, error }, context) => {
+    *apply(draft, { id, revision: number, error }, context) {
       const revision = findUnfinishedRevision(draft.stack(id));
       if (revision?.number === number)
-        endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
+        yield* endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
       return done;
     },
   },

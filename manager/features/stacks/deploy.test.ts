@@ -3,6 +3,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { precondition } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { complete } from "../../../base/pausable.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import { findNotices } from "../../api/overview/problem.ts";
 import { createDraft } from "../../store/draft.ts";
@@ -274,7 +275,7 @@ test("warns after a success if a service runs only on a node without a data path
   const draft = createDraft(state);
   const conditions = [{ kind: "no-data-path", state: "active", since: now, detail: "" }] as const;
   for (const node of state.nodes()) draft.put("node", { ...node, conditions });
-  advance(draft, "shop", { now: now + 5_000, mint, features: [], voters: [] });
+  complete(advance(draft, "shop", { now: now + 5_000, mint, features: [], voters: [] }));
   expect(draft.stackPlan("shop/1")?.laterWarnings?.join()).toContain("shop_db is unreachable from other nodes");
 });
 

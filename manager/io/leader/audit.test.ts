@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { never } from "../../../base/clock.ts";
 import { asId, type Id } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { complete } from "../../../base/pausable.ts";
 import type { AuditBatch, AuditedChange } from "../../../model/cluster/audit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { managerFeatures } from "../../control/test/features.ts";
@@ -17,15 +18,17 @@ class TestLeader {
 
   run(...commands: readonly Command[]): readonly string[] {
     this.#now += 32; // The timestamps are chosen so that every cycle prunes old audit entries.
-    const cycle = runPlanningCycle(
-      this.state,
-      commands.map((command) => ({ kind: "command", command })),
-      {
-        context: { now: this.#now, mint: this.#mint, voters: [], features: managerFeatures },
-        plan: () => never,
-        quarantine: fail,
-        onInternalError: fail,
-      },
+    const cycle = complete(
+      runPlanningCycle(
+        this.state,
+        commands.map((command) => ({ kind: "command", command })),
+        {
+          context: { now: this.#now, mint: this.#mint, voters: [], features: managerFeatures },
+          plan: () => never,
+          quarantine: fail,
+          onInternalError: fail,
+        },
+      ),
     );
     if (cycle.entry !== undefined) apply(this.state, { index: this.#now, ...cycle.entry });
     return cycle.outcomes.map((outcome) => (outcome.kind === "done" ? "done" : outcome.error.code));

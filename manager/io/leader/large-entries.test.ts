@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import { complete } from "../../../base/pausable.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
@@ -43,12 +44,14 @@ class Leader {
     const outcomes: Outcome[] = [];
     for (let cycles = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; cycles += 1) {
       expect(cycles).toBeLessThan(500);
-      const cycle = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
-        context: { now, mint, voters: [], features: managerFeatures },
-        plan: (draft) => this.#planning.plan(draft, { now, mint }),
-        quarantine: (error) => this.quarantine.push(...this.#planning.quarantine(error, now)),
-        onInternalError: (error) => expect.unreachable(error.stack),
-      });
+      const cycle = complete(
+        runPlanningCycle(this.state, inputs.slice(outcomes.length), {
+          context: { now, mint, voters: [], features: managerFeatures },
+          plan: (draft) => this.#planning.plan(draft, { now, mint }),
+          quarantine: (error) => this.quarantine.push(...this.#planning.quarantine(error, now)),
+          onInternalError: (error) => expect.unreachable(error.stack),
+        }),
+      );
       expect(cycle.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
       if (cycle.entry !== undefined) this.store(cycle.entry.changes);
       this.#planning.markCommitted();
@@ -180,12 +183,14 @@ test("rejects only the command that makes planning fail", () => {
   };
   const input = { kind: "command", command: { kind: "createService", spec: serviceSpec("bad", []) } } as const;
   const ignore = (): void => undefined;
-  const cycle = runPlanningCycle(state, [input], {
-    context: { now: 1, mint, voters: [], features: managerFeatures },
-    plan,
-    quarantine: ignore,
-    onInternalError: ignore,
-  });
+  const cycle = complete(
+    runPlanningCycle(state, [input], {
+      context: { now: 1, mint, voters: [], features: managerFeatures },
+      plan,
+      quarantine: ignore,
+      onInternalError: ignore,
+    }),
+  );
   expect(cycle).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
 
@@ -201,12 +206,14 @@ test("runs the planner at most twice per cycle for large commands", () => {
   );
   let plans = 0;
   const plan = (): number => ++plans;
-  const cycle = runPlanningCycle(state, inputs, {
-    context: { now: 1, mint, voters: [], features: managerFeatures },
-    plan,
-    quarantine: () => expect.unreachable(),
-    onInternalError: () => expect.unreachable(),
-  });
+  const cycle = complete(
+    runPlanningCycle(state, inputs, {
+      context: { now: 1, mint, voters: [], features: managerFeatures },
+      plan,
+      quarantine: () => expect.unreachable(),
+      onInternalError: () => expect.unreachable(),
+    }),
+  );
   expect({ plans, taken: cycle.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });
 

@@ -3,7 +3,9 @@ import type { Clock, Instant, Random } from "../../../base/clock.ts";
 import { never } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { type Id, idFromBytes, type NodeId } from "../../../base/id.ts";
+import { runInSlices } from "../../../base/io/slices.ts";
 import { limits, times } from "../../../base/limit.ts";
+import type { Pausable } from "../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
@@ -324,7 +326,7 @@ export class LeaderLoop {
       features: this.#options.features,
       findCertificateProblem,
     };
-    const cycle = runPlanningCycle(store.state, inputs, {
+    const work = runPlanningCycle(store.state, inputs, {
       context,
       plan,
       quarantine: (error) => {
@@ -332,6 +334,13 @@ export class LeaderLoop {
       },
       onInternalError: (error) => log(error.message, { stack: getStack(error) }, "error"),
     });
+    const cycle = await this.#computeCycle(work);
+    if (cycle === undefined) {
+      this.#planner.markLost();
+      this.#queue.unshift(...dequeuedInputs);
+      if (this.#shutdown.signal.aborted) this.stop();
+      return;
+    }
     const processedInputs = dequeuedInputs.slice(0, cycle.outcomes.length);
     this.#queue.unshift(...dequeuedInputs.slice(processedInputs.length));
     // Prevents a busy loop when a plan requests an immediate wake-up but changes nothing.
@@ -349,6 +358,26 @@ export class LeaderLoop {
       if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(processedInputs, cycle, failure);
       else for (const queued of processedInputs) queued.reject(failure);
       if (!this.#shutdown.signal.aborted) await this.#notifier.wait(20, this.#shutdown.signal);
+    }
+  }
+
+  /**
+   * Pauses a long cycle, so that heartbeats and reads are served. The cycle stays atomic, because this loop is the only
+   * writer. Returns undefined if the leadership has ended during a pause, or if Raft has changed the state.
+   */
+  async #computeCycle(work: Pausable<PlanningCycle>): Promise<PlanningCycle | undefined> {
+    const { store, clock } = this.#options;
+    const [state, { index }] = [store.state, store.state];
+    const isOutdated = (): boolean => this.#shutdown.signal.aborted || store.state !== state || state.index !== index;
+    const onResume = (): void => {
+      if (isOutdated()) throw new SkeinError("NO_LEADER", {});
+    };
+    try {
+      const cycle = await runInSlices(work, { now: () => clock.monotonic(), onResume });
+      return isOutdated() ? undefined : cycle;
+    } catch (error) {
+      if (error instanceof SkeinError && isOutdated()) return undefined;
+      throw error;
     }
   }
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { never } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import { limits, times } from "../../../base/limit.ts";
+import { complete } from "../../../base/pausable.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -27,21 +28,25 @@ test("leaves reports for the next cycle when they do not fit into the Raft entry
   };
   const half = limits.cycleReportsMax / 2;
   expect(
-    runPlanningCycle(createState(), [half, half, 1].map(reports), {
-      context,
-      plan,
-      quarantine: onInternalError,
-      onInternalError,
-    }).outcomes,
+    complete(
+      runPlanningCycle(createState(), [half, half, 1].map(reports), {
+        context,
+        plan,
+        quarantine: onInternalError,
+        onInternalError,
+      }),
+    ).outcomes,
   ).toHaveLength(2);
   // A single message is always processed, regardless of its size.
   expect(
-    runPlanningCycle(createState(), [2 * half + 1, 1].map(reports), {
-      context,
-      plan,
-      quarantine: onInternalError,
-      onInternalError,
-    }).outcomes,
+    complete(
+      runPlanningCycle(createState(), [2 * half + 1, 1].map(reports), {
+        context,
+        plan,
+        quarantine: onInternalError,
+        onInternalError,
+      }),
+    ).outcomes,
   ).toHaveLength(1);
   expect(plans).toBe(2);
 });
@@ -65,12 +70,14 @@ describe("an internal error", () => {
       if (bad !== undefined) throw new UnplannableError([{ table: "service", id: bad.id, cause }], { cause });
       return never;
     };
-    const cycle = runPlanningCycle(state, inputs, {
-      context,
-      plan,
-      quarantine: ({ faultyRows: culprits }) => quarantine.push(...culprits.map(({ id }) => id)),
-      onInternalError: ({ message }) => internalErrors.push(message),
-    });
+    const cycle = complete(
+      runPlanningCycle(state, inputs, {
+        context,
+        plan,
+        quarantine: ({ faultyRows: culprits }) => quarantine.push(...culprits.map(({ id }) => id)),
+        onInternalError: ({ message }) => internalErrors.push(message),
+      }),
+    );
     return {
       outcomes: cycle.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
       aside: quarantine,
@@ -122,7 +129,7 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
   const changed = (committed: readonly Change[], key: object) => {
     const inputs: readonly Input[] = [{ kind: "command", command: { kind: "createSecret", spec, ...key } }];
     const options = { context: { ...context, now }, plan: () => never, quarantine: onInternalError, onInternalError };
-    const { entry } = runPlanningCycle(restoreState(committed, 1), inputs, options);
+    const { entry } = complete(runPlanningCycle(restoreState(committed, 1), inputs, options));
     return entry?.changes
       .map(({ table, id, row: put }) => `${put === undefined ? "drop" : "put"} ${table} ${id}`)
       .sort();

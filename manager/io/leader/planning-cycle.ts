@@ -1,12 +1,13 @@
 import type { Instant } from "../../../base/clock.ts";
 import { invalid, SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
+import type { Pausable } from "../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { trimAuditLog } from "../../control/audit/record.ts";
 import type { Context } from "../../control/context.ts";
-import { execute } from "../../control/control.ts";
+import { executePausably } from "../../control/control.ts";
 import { evictIdempotencyKeys } from "../../control/idempotency.ts";
 import { observe } from "../../control/observe.ts";
 import { UnplannableError } from "../../plan/fault/unplannable.ts";
@@ -51,11 +52,15 @@ export interface CycleOptions {
  * Runs one planning cycle: applies the inputs, runs the planner on the result, and returns one Raft entry. Each input
  * is applied in its own transaction (a draft), so that it can fail independently. If the entry is too large, the cycle
  * halves the number of inputs until the entry fits. An entry with a single input may be as large as Raft allows. Any
- * remaining inputs and unfinished planning are left for the next cycle.
+ * remaining inputs and unfinished planning are left for the next cycle. The state must not change during a pause.
  */
-export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
+export function* runPlanningCycle(
+  state: State,
+  inputs: readonly Input[],
+  options: CycleOptions,
+): Pausable<PlanningCycle> {
   for (let inputCount = countInputsThatFit(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
-    const cycle = attemptPlannableCycle(state, inputs.slice(0, inputCount), options);
+    const cycle = yield* attemptPlannableCycle(state, inputs.slice(0, inputCount), options);
     if (cycle === undefined) continue;
     const bytes = cycle.entry?.bytes.byteLength ?? 0;
     if (inputCount <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
@@ -67,18 +72,18 @@ export function runPlanningCycle(state: State, inputs: readonly Input[], options
  * Returns undefined if there are several inputs and one of them makes planning fail. The caller then bisects the inputs
  * to find the faulty input.
  */
-function attemptPlannableCycle(
+function* attemptPlannableCycle(
   state: State,
   inputs: readonly Input[],
   options: CycleOptions,
-): PlanningCycle | undefined {
+): Pausable<PlanningCycle | undefined> {
   const { quarantine, onInternalError } = options;
   for (;;) {
-    const cycle = attemptCycleOrReturnError(state, inputs, options);
+    const cycle = yield* attemptCycleOrReturnError(state, inputs, options);
     if (!(cycle instanceof UnplannableError)) return cycle;
     // If planning also fails without the inputs, the cause is in the stored state. Each iteration quarantines at least
     // one more object, so the loop terminates.
-    const before = cycle.isOld || inputs.length === 0 ? cycle : attemptCycleOrReturnError(state, [], options);
+    const before = cycle.isOld || inputs.length === 0 ? cycle : yield* attemptCycleOrReturnError(state, [], options);
     if (before instanceof UnplannableError) {
       quarantine(before);
       continue;
@@ -102,13 +107,13 @@ function attemptPlannableCycle(
   }
 }
 
-function attemptCycleOrReturnError(
+function* attemptCycleOrReturnError(
   state: State,
   inputs: readonly Input[],
   options: CycleOptions,
-): PlanningCycle | UnplannableError {
+): Pausable<PlanningCycle | UnplannableError> {
   try {
-    return attemptCycle(state, inputs, options);
+    return yield* attemptCycle(state, inputs, options);
   } catch (error) {
     if (error instanceof UnplannableError) return error;
     throw error;
@@ -129,11 +134,11 @@ function countInputsThatFit(inputs: readonly Input[]): number {
   return firstExcessIndex < 0 ? inputs.length : Math.max(1, firstExcessIndex);
 }
 
-function attemptCycle(
+function* attemptCycle(
   state: State,
   inputs: readonly Input[],
   { context, plan, onInternalError }: CycleOptions,
-): PlanningCycle {
+): Pausable<PlanningCycle> {
   const draft = createDraft(state);
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
@@ -141,12 +146,14 @@ function attemptCycle(
     // Stop once the entry is full. Otherwise, with a hundred large configs queued, every cycle would encode all of them
     // and then discard all but a few.
     if (size.bytes >= limits.entryBytesMax) break;
-    outcomes.push(applyAndAuditInput(draft, input, { context, onInternalError, size }));
+    outcomes.push(yield* applyAndAuditInput(draft, input, { context, onInternalError, size }));
+    yield;
   }
   if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
   if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
   const inputChanges = draft.changes();
   const wakeAt = plan(draft);
+  yield;
   const changes = draft.changes();
   if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };
   const { now: nowMs } = context;
@@ -206,13 +213,13 @@ const auditPruneInterval = 32;
 type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readonly size: EntrySize };
 
 /** Applies one input. If a user's command is rejected, the only change is an audit log entry for the rejection. */
-function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Outcome {
-  const outcome = tryApplyInput(draft, input, options);
+function* applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Pausable<Outcome> {
+  const outcome = yield* tryApplyInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
   const { by, askedFrom } = input.command;
   const author = { by, ...(askedFrom !== undefined && { askedFrom }) };
   const reason = outcome.error.message;
-  tryApplyInput(
+  yield* tryApplyInput(
     draft,
     { kind: "command", command: { kind: "noteRefusal", refused: input.command, reason, ...author } },
     options,
@@ -220,10 +227,14 @@ function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): 
   return outcome;
 }
 
-function tryApplyInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
+function* tryApplyInput(
+  draft: Draft,
+  input: Input,
+  { context, onInternalError, size }: ApplyOptions,
+): Pausable<Outcome> {
   const subDraft = createDraft(draft);
   try {
-    const result = input.kind === "command" ? execute(subDraft, input.command, context) : noResult;
+    const result = input.kind === "command" ? yield* executePausably(subDraft, input.command, context) : noResult;
     if (input.kind === "observation") observe(subDraft, input.observation, context);
     for (const change of subDraft.changes()) {
       // Add only the size of the item that this input appended to the audit record. All commands in a cycle append to

@@ -1,4 +1,5 @@
 import { type Id, idFromBytes } from "../../../base/id.ts";
+import { complete } from "../../../base/pausable.ts";
 import type { Context } from "../../../manager/control/context.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
 import { IncrementalPlanner } from "../../../manager/io/leader/planning.ts";
@@ -63,12 +64,14 @@ export class Leader {
     const rethrow = (error: unknown): never => {
       throw error;
     };
-    const { entry, wakeAt } = runPlanningCycle(this.#store.state, inputs, {
-      context,
-      plan,
-      quarantine: rethrow,
-      onInternalError: rethrow,
-    });
+    const { entry, wakeAt } = complete(
+      runPlanningCycle(this.#store.state, inputs, {
+        context,
+        plan,
+        quarantine: rethrow,
+        onInternalError: rethrow,
+      }),
+    );
     this.wakeAt = wakeAt;
     if (entry === undefined) return 0;
     this.#store.propose(entry);

@@ -23,7 +23,7 @@ import {
   listHostSharers,
   listRouteConflicts,
 } from "../../../store/routes.ts";
-import type { ServiceCheck } from "../../feature.ts";
+import { isRevisionStep, type ServiceCheck } from "../../feature.ts";
 import { listOpenRouteWarnings } from "./open-routes.ts";
 
 /**
@@ -34,13 +34,15 @@ import { listOpenRouteWarnings } from "./open-routes.ts";
 export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
   const { service, isRollback } = check;
   if (isRollback === true && service !== undefined) requireSafeRollback(draft, service, spec);
-  const accessWarnings = service === undefined ? [] : listAccessWarnings(draft, service, spec, check);
+  const accessWarnings =
+    service === undefined || isRevisionStep(check) ? [] : listAccessWarnings(draft, service, spec, check);
   if (getServiceSettings(spec).routes.length === 0) return accessWarnings;
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
   requireAuthRoutes(draft, spec, check);
   const blockingConflict = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
   if (blockingConflict !== undefined) throw invalid(blockingConflict);
+  if (isRevisionStep(check)) return [];
   const [conflict] = listRouteConflicts(draft, spec, check.service);
   return [
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
@@ -66,10 +68,7 @@ function listStaleProxyWarnings(draft: Draft, before: Service, after: ServiceSpe
 /** Returns the protected URLs that a less restricted route would serve if the service had this spec. */
 function listWeakenedBy(draft: Draft, service: Service, spec: ServiceSpec): ReturnType<typeof listWeakenedUrls> {
   const others = listHostSharers(draft, service, spec).flatMap(listLabeledRoutes);
-  return listWeakenedUrls(
-    [...listLabeledRoutes(service.spec.Labels), ...others],
-    [...listLabeledRoutes(spec.Labels), ...others],
-  );
+  return listWeakenedUrls(listLabeledRoutes(service.spec.Labels), listLabeledRoutes(spec.Labels), others);
 }
 
 /** A rollback changes one service, so it cannot undo a deploy that has moved a URL between two services. */

@@ -1,7 +1,8 @@
 import type { Labels } from "../../../../model/cluster/meta.ts";
 import { getRouteLabel } from "../../../../model/http/route.ts";
+import { RouteIndex } from "../../../../model/http/route-index.ts";
 import {
-  findLabeledRoute,
+  isProtected,
   type LabeledRoute,
   listAccessLabels,
   listLabeledRoutes,
@@ -35,27 +36,38 @@ function describeOpenRoutes(
   others: readonly LabeledRoute[],
 ): readonly string[] {
   const all = [...own, ...others];
-  if (all.every(({ labels, route }) => listAccessLabels(labels, route.name).length === 0)) return [];
+  if (!all.some(isProtected)) return [];
+  const index = new RouteIndex(all);
   const belongsTo = (inner: LabeledRoute, name = ""): boolean =>
     name === ownName ? own.includes(inner) : draft.serviceByName(name)?.spec.Labels === inner.labels;
-  return all.flatMap((inner) => {
-    const { name, hosts, path, maintenance } = inner.route;
+  const listMissingKeys = (inner: LabeledRoute, outer: LabeledRoute): readonly string[] =>
+    listAccessLabels(outer.labels, outer.route.name)
+      .map(([key]) => key)
+      .filter((key) => inner.labels[getRouteLabel(inner.route.name, key)] === undefined)
+      // The sign-in pages cannot require a session.
+      .filter(
+        (key) =>
+          key !== "forward-auth" ||
+          !belongsTo(inner, outer.route.options?.forwardAuth?.serviceName) ||
+          inner.labels === outer.labels,
+      );
+  // Only pairs with one of the service's own routes are reported.
+  const candidates = new Set([
+    ...own,
+    ...own
+      .filter(isProtected)
+      .flatMap((outer) =>
+        index.listBelow(outer.route.path).filter((inner) => listMissingKeys(inner, outer).length > 0),
+      ),
+  ]);
+  return [...candidates].flatMap((inner) => {
+    const { hosts, path, maintenance } = inner.route;
     if (path === "/" || maintenance !== undefined) return [];
-    for (const host of hosts) {
-      const outer = findLabeledRoute(all, host, path.slice(0, path.lastIndexOf("/")));
+    const parentPath = path.slice(0, path.lastIndexOf("/"));
+    for (const [outer, [host]] of Map.groupBy(hosts, (each) => index.find(each, parentPath))) {
       if (outer === undefined || !(own.includes(inner) || own.includes(outer))) continue;
-      const missingKeys = listAccessLabels(outer.labels, outer.route.name)
-        .map(([key]) => key)
-        .filter((key) => inner.labels[getRouteLabel(name, key)] === undefined)
-        // The sign-in pages cannot require a session.
-        .filter(
-          (key) =>
-            key !== "forward-auth" ||
-            !belongsTo(inner, outer.route.options?.forwardAuth?.serviceName) ||
-            inner.labels === outer.labels,
-        );
-      if (missingKeys.length === 0) continue;
-      const keys = missingKeys.join(" and ");
+      const keys = listMissingKeys(inner, outer).join(" and ");
+      if (keys === "") continue;
       return [
         `${host}${path} is not protected by ${keys} of ${host}${outer.route.path}, because routes inherit no options: unless this is intended, set ${keys} on the route for ${path} too`,
       ];

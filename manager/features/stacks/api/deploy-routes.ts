@@ -1,5 +1,7 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { invalid, SkeinError } from "../../../../base/error.ts";
+import { runInSlices } from "../../../../base/io/slices.ts";
+import { flatMapPausably, mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
@@ -16,7 +18,7 @@ import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { getIdParameter } from "../../../api/command-route.ts";
 import { parseIdempotencyKey } from "../../../api/forwarding/idempotency.ts";
-import { readJson } from "../../../api/http/body.ts";
+import { parseJson, readJson } from "../../../api/http/body.ts";
 import { getIgnoredPushedImageWarnings, pinStoredImage } from "../../../api/image/pin.ts";
 import { getReservedNames, listExtensionLabels, listStackServices } from "../../../api/routes/extension-labels.ts";
 import { parseRegistryAuth } from "../../../api/routes/service-request.ts";
@@ -24,7 +26,15 @@ import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
 import { findStackService } from "../history.ts";
-import { contentSchema, deploySchema, joinContent, rollbackSchema } from "./parse.ts";
+import {
+  contentSchema,
+  type DeployDocument,
+  deploySchema,
+  joinContent,
+  type ParsedContent,
+  parseContent,
+  rollbackSchema,
+} from "./parse.ts";
 import { createPartStore } from "./parts.ts";
 
 export const deployRoutes = [createRoute("deploy", deploy), createRoute("parts", addPart)];
@@ -40,29 +50,37 @@ export function requireStackAccess(caller: Caller, stack: string): void {
 
 async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   requireStackAccess(call.caller, getIdParameter(call));
-  const part = {
-    owner: getPartOwner(call),
-    content: readDocument(contentSchema, readJson(call)),
-    bytes: call.body.length,
-  };
-  return json(201, { ID: manager.getComponent(createPartStore).add(part) } satisfies StackPartResponse);
-}
-
-function getPartOwner(call: Call): string {
-  return JSON.stringify([getIdParameter(call), call.caller.name]);
+  await runInSlices(parseContent(readDocument(contentSchema, readJson(call))));
+  const ID = manager
+    .getComponent(createPartStore)
+    .add({ stack: getIdParameter(call), user: call.caller.name }, call.body);
+  return json(201, { ID } satisfies StackPartResponse);
 }
 
 async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = readDocument(deploySchema, readJson(call));
-  const { Parts = [], Keep, StackNames = [], Prune, Atomic = false } = request;
   const options = parseOptions(call, request);
-  const { id: stack } = options;
-  const parts = Parts.map((id) => manager.getComponent(createPartStore).take(getPartOwner(call), id));
-  const content = joinContent(stack, [...parts, request]);
-  const services = content.Services.map((service) => toRequestedService(manager, stack, service));
+  const owner = { stack: options.id, user: call.caller.name };
+  return await manager.getComponent(createPartStore).use(owner, request.Parts ?? [], async (parts) => {
+    const command = await runInSlices(toDeployCommand(manager, options, request, parts));
+    return await submit(manager, call, command);
+  });
+}
+
+function* toDeployCommand(
+  manager: ManagerBackend,
+  options: RequestOptions,
+  request: DeployDocument,
+  bodies: readonly Uint8Array[],
+): Pausable<Command & { kind: "deployStack" }> {
+  const [{ id: stack }, { Keep, StackNames = [], Prune, Atomic = false }] = [options, request];
+  const parts: ParsedContent[] = [];
+  for (const body of bodies) parts.push(yield* parseContent(readDocument(contentSchema, yield* parseJson(body))));
+  const content = yield* joinContent(stack, [...parts, yield* parseContent(request)]);
+  const services = yield* mapPausably(content.Services, (service) => toRequestedService(manager, stack, service));
   const builtNames = new Set(content.Services.flatMap(({ Spec, Built }) => (Built === true ? [Spec.Name] : [])));
   const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
-  return await submit(manager, call, {
+  return {
     kind: "deployStack",
     ...options,
     services,
@@ -74,10 +92,10 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
     ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
     inactive: Keep?.Services ?? [],
     // The command rejects an invalid spec.
-    warnings: services
-      .filter(({ spec }) => !builtNames.has(spec.Name))
-      .flatMap(({ spec }) => tolerateInvalidSpec(() => listImageWarnings(manager, stack, spec), [])),
-  });
+    warnings: yield* flatMapPausably(services, ({ spec }) =>
+      builtNames.has(spec.Name) ? [] : tolerateInvalidSpec(() => listImageWarnings(manager, stack, spec), []),
+    ),
+  };
 }
 
 /** The only warning about the request itself. It depends on the images that the caller may see. */

@@ -1,5 +1,7 @@
+import { assertPresent } from "../../../../base/assert.ts";
 import { invalid } from "../../../../base/error.ts";
 import { asObject, asString } from "../../../../base/json.ts";
+import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../../../model/parse/network-spec.ts";
@@ -27,7 +29,10 @@ import type { NamedLabels } from "../../../../model/stack/spec.ts";
 import { withTaskNetworks } from "../../../api/convert/adjust-spec.ts";
 import { withSubject } from "../control/request.ts";
 
-export type ParsedContent = StackContent<ServiceSpec, NetworkSpec>;
+export type ParsedContent = Required<StackContent<ServiceSpec, NetworkSpec>>;
+
+/** Each function parses one object, so that `parseContent` can pause between the objects. */
+type DeferredContent = { readonly [Key in keyof ParsedContent]?: readonly (() => ParsedContent[Key][number])[] };
 
 const names = list(boundedString(255));
 
@@ -38,8 +43,14 @@ function embed<Value>(kind: string, parse: (json: unknown) => Value): Field<Valu
   return { expected: "an object", expectedPlural: "objects", read };
 }
 
+function deferredList<Item>(item: Field<Item>): Field<readonly (() => Item)[]> {
+  const { expected, expectedPlural } = item;
+  const read = (value: unknown, path: string) => (): Item => assertPresent(item.read(value, path), path);
+  return list({ expected, expectedPlural, read });
+}
+
 const contentFields = {
-  Services: list(
+  Services: deferredList(
     objectSchema<StackServiceRequest<ServiceSpec>>(
       {
         Spec: embed("service", (json) => withTaskNetworks(parseServiceSpec(json))),
@@ -52,15 +63,17 @@ const contentFields = {
       { defaults: { Spec: parseServiceSpec({ TaskTemplate: { ContainerSpec: {} } }) } },
     ),
   ),
-  Networks: list(embed("network", parseNetworkSpec)),
-  Secrets: list(embed("secret", parseSecretOrConfigSpec)),
-  Configs: list(embed("config", parseSecretOrConfigSpec)),
+  Networks: deferredList(embed("network", parseNetworkSpec)),
+  Secrets: deferredList(embed("secret", parseSecretOrConfigSpec)),
+  Configs: deferredList(embed("config", parseSecretOrConfigSpec)),
 };
 const optionFields = { Message: boundedString(messageLengthMax), DryRun: flag, TimeoutMs: keepZero(count) };
 
-export const contentSchema = objectSchema<ParsedContent>(contentFields, { defaults: {} });
+export const contentSchema = objectSchema<DeferredContent>(contentFields, { defaults: {} });
 
-export const deploySchema = objectSchema<StackDeployRequest<ServiceSpec, NetworkSpec>>(
+export type DeployDocument = Omit<StackDeployRequest, keyof DeferredContent> & DeferredContent;
+
+export const deploySchema = objectSchema<DeployDocument>(
   {
     ...contentFields,
     ...optionFields,
@@ -81,12 +94,23 @@ export const rollbackSchema = objectSchema<StackRollbackRequest>(
   { defaults: {} },
 );
 
+export function* parseContent(content: DeferredContent): Pausable<ParsedContent> {
+  const parseAll = <Item>(items: readonly (() => Item)[] = []): Pausable<Item[]> =>
+    mapPausably(items, (read) => read());
+  return {
+    Services: yield* parseAll(content.Services),
+    Networks: yield* parseAll(content.Networks),
+    Secrets: yield* parseAll(content.Secrets),
+    Configs: yield* parseAll(content.Configs),
+  };
+}
+
 /** Joins the parts of a request, and checks everything that does not depend on the cluster state, except for service specs. */
-export function joinContent(stack: string, parts: readonly ParsedContent[]): Required<ParsedContent> {
-  const Services = parts.flatMap((part) => part.Services ?? []);
-  const Networks = parts.flatMap((part) => part.Networks ?? []);
-  const Secrets = parts.flatMap((part) => part.Secrets ?? []);
-  const Configs = parts.flatMap((part) => part.Configs ?? []);
+export function* joinContent(stack: string, parts: readonly ParsedContent[]): Pausable<ParsedContent> {
+  const Services = parts.flatMap((part) => part.Services);
+  const Networks = parts.flatMap((part) => part.Networks);
+  const Secrets = parts.flatMap((part) => part.Secrets);
+  const Configs = parts.flatMap((part) => part.Configs);
   const serviceNames = new Set(Services.map(({ Spec }) => Spec.Name));
   if (serviceNames.has("")) throw invalid("Services: each entry needs a Spec with a Name");
   if (serviceNames.size < Services.length) throw invalid("Services: each name may appear only once");
@@ -99,6 +123,7 @@ export function joinContent(stack: string, parts: readonly ParsedContent[]): Req
   for (const spec of Networks) {
     requireStackLabel(stack, "network", spec);
     withSubject(`network ${spec.Name}`, () => validateNetworkSpec(spec));
+    yield;
   }
   for (const [kind, specs] of [
     ["secret", Secrets],
@@ -107,6 +132,7 @@ export function joinContent(stack: string, parts: readonly ParsedContent[]): Req
     for (const spec of specs) {
       requireStackLabel(stack, kind, spec);
       withSubject(`${kind} ${spec.Name}`, () => validateSecretOrConfigSpec(kind, spec));
+      yield;
     }
   }
   return { Services, Networks, Secrets, Configs };

@@ -1,45 +1,96 @@
 import { randomUUID } from "node:crypto";
+import { totalmem } from "node:os";
+import { sum } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { ComponentPort } from "../../../api/backend.ts";
-import type { ParsedContent } from "./parse.ts";
 
 const lifetimeMs = 600_000;
-const totalBytesMax = 512 * 1024 * 1024;
+const mebibyte = 1024 * 1024;
 /** Also limits the number of parts. */
-const partBytesMin = 1024 * 1024;
+const partBytesMin = mebibyte;
 
-interface Part {
-  /** The stack and the user. */
-  readonly owner: string;
-  readonly content: ParsedContent;
-  readonly bytes: number;
+interface Owner {
+  readonly stack: string;
+  readonly user: string;
 }
 
-/** Holds the parts of large requests in the leader's memory, so that a rejected deploy has stored nothing. */
-class PartStore {
-  readonly #parts = new Map<string, Part>();
+interface Part extends Owner {
+  readonly id: string;
+  /** Parsed JSON would take several times as much memory. */
+  readonly body: Uint8Array;
+  isInUse: boolean;
+}
 
-  constructor({ signal }: ComponentPort) {
+/** Returns the size of the buffer on a host with this much memory. */
+export function getBufferBytes(memoryBytes: number): number {
+  return Math.min(512, Math.max(32, Math.floor(memoryBytes / 16 / mebibyte))) * mebibyte;
+}
+
+/**
+ * Holds the parts of large requests in the leader's memory, so that a rejected deploy has stored nothing. A stack may fill
+ * the whole buffer, but it loses parts when another stack needs its equal share.
+ */
+export class PartStore {
+  readonly #parts = new Map<string, Part>();
+  readonly #bytesMax: number;
+
+  constructor(bytesMax: number, signal: AbortSignal) {
+    this.#bytesMax = bytesMax;
     signal.addEventListener("abort", () => this.#parts.clear());
   }
 
-  add(part: Part): string {
-    const total = [part, ...this.#parts.values()].reduce((sum, { bytes }) => sum + Math.max(bytes, partBytesMin), 0);
-    if (total > totalBytesMax)
-      throw new SkeinError("BUSY", { queue: "the buffer for large stacks", limit: `${totalBytesMax} bytes` });
-    const id = randomUUID();
-    this.#parts.set(id, part);
-    this.#expire(id);
-    return id;
+  add(owner: Owner, body: Uint8Array): string {
+    const part = { ...owner, id: randomUUID(), body, isInUse: false };
+    for (const { id } of this.#selectEvictions(part)) this.#parts.delete(id);
+    this.#parts.set(part.id, part);
+    this.#expire(part.id);
+    return part.id;
   }
 
-  /** Each part serves one request. */
-  take(owner: string, id: string): ParsedContent {
-    const part = this.#parts.get(id);
-    if (part?.owner !== owner)
-      throw new SkeinError("CONFLICT", { reason: `Parts: the leader does not have part ${id}: send the parts again` });
-    this.#parts.delete(id);
-    return part.content;
+  /** Each part serves one request, and counts against the limit until that request ends. */
+  async use<Result>(
+    { stack, user }: Owner,
+    ids: readonly string[],
+    work: (bodies: readonly Uint8Array[]) => Promise<Result>,
+  ): Promise<Result> {
+    const parts = [...new Set(ids)]
+      .flatMap((id) => this.#parts.get(id) ?? [])
+      .filter((part) => part.stack === stack && part.user === user && !part.isInUse);
+    try {
+      const missing = ids.find((id, index) => parts[index]?.id !== id);
+      if (missing !== undefined)
+        throw new SkeinError("CONFLICT", {
+          reason: `Parts: the leader does not have part ${missing}: send the parts again`,
+        });
+      for (const part of parts) part.isInUse = true;
+      return await work(parts.map(({ body }) => body));
+    } finally {
+      for (const { id } of parts) this.#parts.delete(id);
+    }
+  }
+
+  /** Returns the parts that must make room for the new part. Throws if its stack would exceed its own share. */
+  #selectEvictions(added: Part): readonly Part[] {
+    const all = [...this.#parts.values(), added];
+    const stacks = Map.groupBy(all, ({ stack }) => stack);
+    const share = this.#bytesMax / stacks.size;
+    let excess = countBytes(all) - this.#bytesMax;
+    const evicted: Part[] = [];
+    if (countBytes(stacks.get(added.stack) ?? []) <= share)
+      for (const parts of stacks.values()) {
+        let surplus = countBytes(parts) - share;
+        for (const part of parts.filter(({ isInUse }) => !isInUse)) {
+          if (excess <= 0 || surplus <= 0) break;
+          evicted.push(part);
+          excess -= countBytes([part]);
+          surplus -= countBytes([part]);
+        }
+      }
+    if (excess <= 0) return evicted;
+    throw new SkeinError("BUSY", {
+      queue: `the leader's buffer for the large deploys of stack ${added.stack}`,
+      limit: `${Math.floor(share / mebibyte)} MiB; create large configs and secrets separately, and declare them as external`,
+    });
   }
 
   #expire(id: string): void {
@@ -47,6 +98,11 @@ class PartStore {
   }
 }
 
-export function createPartStore(port: ComponentPort): PartStore {
-  return new PartStore(port);
+function countBytes(parts: readonly Part[]): number {
+  return sum(parts.map(({ body }) => Math.max(body.length, partBytesMin)));
+}
+
+export function createPartStore({ signal }: ComponentPort): PartStore {
+  // The limit of a control group is zero if there is none.
+  return new PartStore(getBufferBytes(Math.min(totalmem(), process.constrainedMemory() || totalmem())), signal);
 }

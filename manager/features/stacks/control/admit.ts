@@ -1,4 +1,5 @@
 import { limits } from "../../../../base/limit.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
@@ -50,15 +51,18 @@ interface Candidate {
 }
 
 /** Checks a deploy or rollback, and stores it as the stack's next revision. A dry run differs only in that it stores nothing. */
-export function admit(draft: Draft, proposal: Proposal, actor: Actor): Admission {
+export function* admit(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Admission> {
   const { id: stack, isDryRun, requestKey } = proposal;
-  const candidate = prepare(draft, proposal, actor);
+  const candidate = yield* prepare(draft, proposal, actor);
   const { checked, response } = candidate;
   const unfinished = findUnfinishedRevision(draft.stack(stack));
   const isUnchanged = unfinished === undefined && proposal.isAutomatic !== true && isDeployed(draft, candidate, actor);
   if (isUnchanged || listServices(checked.outcome, stack).length === 0)
     return {
-      response: { ...applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor), Unchanged: isUnchanged },
+      response: {
+        ...(yield* applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor)),
+        Unchanged: isUnchanged,
+      },
     };
   if (unfinished !== undefined && isSameDeploy(getDeploy(draft, stack, unfinished), candidate)) {
     if (isDryRun === true) return { response };
@@ -71,19 +75,19 @@ export function admit(draft: Draft, proposal: Proposal, actor: Actor): Admission
     const removals = listUnusedObjects(checked.outcome, stack, proposal.pruneExcept).map(({ change }) => change);
     return { response: { ...predicted, Changes: [...predicted.Changes, ...removals] } };
   }
-  if (storePart(draft, candidate, actor)) return { response, isPartial: true };
+  if (yield* storePart(draft, candidate, actor)) return { response, isPartial: true };
   mergeDraft(draft, checked.objects);
   return { response: storeRevision(draft, candidate, actor) };
 }
 
-function prepare(draft: Draft, proposal: Proposal, actor: Actor): Candidate {
+function* prepare(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Candidate> {
   const { id: stack, rollbackTo } = proposal;
-  const checked = checkProposal(draft, proposal, actor);
+  const checked = yield* checkProposal(draft, proposal, actor);
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
   const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack, actor.context.now);
-  const imported = baseline?.needsImport === true ? recorder.recordImport(baseline) : undefined;
+  const imported = baseline?.needsImport === true ? yield* recorder.recordImport(baseline) : undefined;
   const prior = proposal.isAtomic === true && recorder.recordPrior(listPriorStates(draft, stack, actor.context.now));
-  const contents = { ...recorder.recordRevision(checked, imported), ...(prior && { prior }) };
+  const contents = { ...(yield* recorder.recordRevision(checked, imported)), ...(prior && { prior }) };
   const response = {
     Unchanged: false,
     ...(rollbackTo !== undefined && { RollbackTo: rollbackTo }),
@@ -113,11 +117,15 @@ function isDeployed(draft: Draft, { proposal, checked, contents, imported }: Can
 }
 
 /** Applies a request that has nothing to wait for. It can still bring new registry credentials, or prune objects. */
-function applyAtOnce(draft: Draft, { proposal, checked, response }: Candidate, actor: Actor): StackDeployResponse {
+function* applyAtOnce(
+  draft: Draft,
+  { proposal, checked, response }: Candidate,
+  actor: Actor,
+): Pausable<StackDeployResponse> {
   mergeDraft(draft, checked.objects);
   mergeDraft(draft, checked.outcome);
   if (listServices(draft, proposal.id).length === 0) forgetStack(draft, proposal.id);
-  const { removed, warnings } = removeObjects(
+  const { removed, warnings } = yield* removeObjects(
     draft,
     listUnusedObjects(draft, proposal.id, proposal.pruneExcept),
     actor,
@@ -151,14 +159,21 @@ function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate
  * If the revision exceeds one Raft entry, stores some of its files and specs, which affects no service, and returns true.
  * The next attempt finds them by their content. Files come first, because specs contain their IDs.
  */
-function storePart(draft: Draft, { proposal, checked, newSpecs }: Candidate, actor: Actor): boolean {
+function* storePart(draft: Draft, { proposal, checked, newSpecs }: Candidate, actor: Actor): Pausable<boolean> {
   const specs = newSpecs.map((row): Change => ({ table: "stackSpec", id: row.id, row }));
   const files = checked.objects.changes().filter(({ table }) => table === "secret" || table === "config");
-  if (countBytes([...files, ...specs]) <= storedBytesMax) return false;
+  const size = new EntrySize();
+  for (const change of [...files, ...specs]) {
+    if (size.bytes <= storedBytesMax) size.add(change);
+    yield;
+  }
+  if (size.bytes <= storedBytesMax) return false;
   ensureStack(draft, proposal.id, actor);
   let bytes = 0;
   for (const { table, row } of [...files, ...specs]) {
-    if (row !== undefined && bytes < storedBytesMax) draft.put(table, row);
+    if (bytes >= storedBytesMax) break;
+    if (row !== undefined) draft.put(table, row);
+    yield;
     bytes += countJsonBytes(row);
   }
   return true;

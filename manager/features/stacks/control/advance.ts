@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { limits } from "../../../../base/limit.ts";
+import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { describeIsolatedService } from "../../../../model/node/isolation.ts";
 import { withoutRetryHint } from "../../../../model/release/transitions.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
@@ -24,7 +25,7 @@ const errorLengthMax = 2_000;
  * Takes the stack's steps up to the next wait. A step and the new position are written together, so no step runs twice.
  * Returns true if further steps are due, but need another Raft entry.
  */
-export function advance(draft: Draft, name: string, context: Context): boolean {
+export function* advance(draft: Draft, name: string, context: Context): Pausable<boolean> {
   const { now } = context;
   const healths = new Map<ConfiguredService, Health>();
   const getHealth = (service: ConfiguredService): Health => {
@@ -43,16 +44,16 @@ export function advance(draft: Draft, name: string, context: Context): boolean {
     else if (decision.kind === "end") {
       // A network can be pruned only after the planner has stopped the tasks of the removed services.
       if (draft.changes().some(({ table }) => table === "service")) return true;
-      endRevision(draft, deploy, decision, context);
+      yield* endRevision(draft, deploy, decision, context);
       break;
     } else if (countBytes(draft.changes()) >= stepBytesMax || hasFreedPorts(draft)) return true;
-    else if (!takeSteps(draft, deploy, context)) break;
+    else if (!(yield* takeSteps(draft, deploy, context))) break;
   }
   return false;
 }
 
 /** Passes one wait, or applies the steps before the next wait. Returns false if a step was rejected. */
-function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
+function* takeSteps(draft: Draft, deploy: Deploy, context: Context): Pausable<boolean> {
   const { stack, plan, revision } = deploy;
   const remaining = plan.steps.slice(revision.step);
   const end = remaining.findIndex(({ kind }) => kind === "wait" || kind === "verify");
@@ -64,19 +65,26 @@ function takeSteps(draft: Draft, deploy: Deploy, context: Context): boolean {
   const { dnsNames, registryAuths } = plan;
   if (end !== 0 && !hasAccess(draft, deploy)) {
     const error = `the access of ${revision.by} was revoked or reduced: deploy again`;
-    endRevision(draft, deploy, { kind: "end", state: "cancelled", error }, context);
+    yield* endRevision(draft, deploy, { kind: "end", state: "cancelled", error }, context);
     return false;
   }
   const entries = end === 0 ? [] : [...plan.services, ...plan.reservations];
-  const services = new Map(entries.map((entry) => [entry.name, toRequestedService(draft, entry, registryAuths)]));
+  const services = new Map(
+    yield* mapPausably(entries, (entry) => [entry.name, toRequestedService(draft, entry, registryAuths)] as const),
+  );
   const input = { ...getActor(deploy, context), stack, services, dnsNames, rollbackTo: revision.rollbackTo };
   let [count, bytes] = [0, 0];
   for (const step of end < 0 ? remaining : remaining.slice(0, end)) {
     const nested = createDraft(draft);
-    const result = attempt(() => applyStep(nested, step, input));
+    const result = yield* attempt(applyStep(nested, step, input));
     if (result instanceof SkeinError) {
       const failure = "name" in step && { failure: { Service: step.name, Cause: "rejected" } as const };
-      endRevision(draft, moveBy(count), { kind: "end", state: "failed", error: result.message, ...failure }, context);
+      yield* endRevision(
+        draft,
+        moveBy(count),
+        { kind: "end", state: "failed", error: result.message, ...failure },
+        context,
+      );
       return false;
     }
     mergeDraft(draft, nested);
@@ -100,7 +108,12 @@ function getActor({ plan, revision }: Deploy, context: Context): Actor {
   return toActor({ ...plan, ...revision }, context);
 }
 
-export function endRevision(draft: Draft, deploy: Deploy, { state, error, failure }: Ending, context: Context): void {
+export function* endRevision(
+  draft: Draft,
+  deploy: Deploy,
+  { state, error, failure }: Ending,
+  context: Context,
+): Pausable<void> {
   const { stack, plan } = deploy;
   const actor = getActor(deploy, context);
   const revision = {
@@ -122,9 +135,10 @@ export function endRevision(draft: Draft, deploy: Deploy, { state, error, failur
       error: `see revision ${revision.number}: ${revision.error}`,
     });
   // The rollback comes first, because the files of its specs are then no longer unused.
-  const rollbackWarnings = state === "failed" ? rollBackAutomatically(draft, { ...deploy, revision }, actor) : [];
+  const rollbackWarnings =
+    state === "failed" ? yield* rollBackAutomatically(draft, { ...deploy, revision }, actor) : [];
   const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
-  const { removed, warnings } = removeObjects(draft, unused, actor);
+  const { removed, warnings } = yield* removeObjects(draft, unused, actor);
   const laterWarnings = [
     ...warnings,
     ...(state === "succeeded" ? listToleratedProblems(draft, deploy) : []),

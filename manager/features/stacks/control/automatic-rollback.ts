@@ -1,5 +1,6 @@
 import { omit } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
 import { withReplicas } from "../../../../model/labels/features/autoscaling.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
@@ -39,7 +40,7 @@ import { proposeRollback } from "./rollback.ts";
 type Specs = Map<string, ServiceSpec>;
 
 /** Starts the rollback of a failed revision if it needs one, with the permissions of its author. Returns warnings. */
-export function rollBackAutomatically(draft: Draft, failed: Deploy, actor: Actor): readonly string[] {
+export function* rollBackAutomatically(draft: Draft, failed: Deploy, actor: Actor): Pausable<readonly string[]> {
   const { stack, revision } = failed;
   const deploys = listDeploys(draft, stack);
   const origin = revision.isAtomic === true ? failed : findOriginOfKeptService(draft, deploys, failed);
@@ -56,7 +57,8 @@ export function rollBackAutomatically(draft: Draft, failed: Deploy, actor: Actor
   const target = toTarget(nested, { origin, fallback, specs }, actor);
   const [{ grantId }, message] = [failed.plan, `revision ${revision.number} failed`];
   const request = { id: stack, to, target, isAutomatic: true, message, ...(grantId && { grantId }) };
-  const result = attempt(() => admit(nested, proposeRollback(nested, request, actor), actor));
+  const proposal = yield* attempt(proposeRollback(nested, request, actor));
+  const result = proposal instanceof SkeinError ? proposal : yield* attempt(admit(nested, proposal, actor));
   if (result instanceof SkeinError) return [`failed to roll back stack ${stack} to revision ${to}: ${result.message}`];
   if (result.isPartial === true) return [`stack ${stack} was not rolled back: run "skein stack rollback ${stack}"`];
   mergeDraft(draft, nested);

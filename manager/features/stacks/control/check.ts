@@ -1,6 +1,7 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
 import { asId } from "../../../../base/id.ts";
+import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
@@ -63,13 +64,13 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
 }
 
 /** Validates and authorizes a whole revision by executing all of its steps in nested drafts. `draft` stays unchanged. */
-export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): CheckResult {
+export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): Pausable<CheckResult> {
   const { id: stack, pruned, dnsNames, rollbackTo } = proposal;
   const objects = createDraft(draft);
   const [warnings, notes] = [[...proposal.warnings], [...(proposal.notes ?? [])]];
-  const networks = proposal.networks.map((spec) => createNetwork(objects, spec, actor, warnings));
-  const files = storeFiles(objects, proposal, actor);
-  const requested = proposal.services.map((service) =>
+  const networks = yield* mapPausably(proposal.networks, (spec) => createNetwork(objects, spec, actor, warnings));
+  const files = yield* storeFiles(objects, proposal, actor);
+  const requested = yield* mapPausably(proposal.services, (service) =>
     withSubject(`service ${service.spec.Name}`, (): RequestedService => {
       const spec = resolveFiles(objects, service.spec, files, actor);
       // A rollback may restore a spec that only an older version accepts.
@@ -84,34 +85,34 @@ export function checkProposal(draft: Draft, proposal: Proposal, actor: Actor): C
   const others = existing.filter(({ spec }) => !handledNames.has(spec.Name) && !isReservation(spec));
   const routed = draft.find("service", "trait", "routed").map(({ spec }) => spec);
   requireUnusedForAuth({ stack, specs, pruned }, routed);
-  const order = orderDeploy({
+  const order = yield* orderDeploy({
     stack,
     services: requested,
-    existing: existing.map(({ spec }) => toRecordedSpec(draft, spec)),
+    existing: yield* mapPausably(existing, ({ spec }) => toRecordedSpec(draft, spec)),
     pruned,
   });
-  const reservations = order.reservations.map(parseServiceSpec);
+  const reservations = yield* mapPausably(order.reservations, parseServiceSpec);
   const all = [...requested, ...reservations.map((spec) => ({ spec, dependsOn: [] }))];
   const input = { ...actor, stack, dnsNames, rollbackTo, services: new Map(all.map((each) => [each.spec.Name, each])) };
   const outcome = createDraft(objects);
   for (const step of order.steps) {
     // A restore only reports what it leaves undone, such as a job that it does not run.
     const isRestore = rollbackTo !== undefined && "name" in step && draft.serviceByName(step.name) !== undefined;
-    (isRestore ? notes : warnings).push(...applyStep(outcome, step, input));
+    (isRestore ? notes : warnings).push(...(yield* applyStep(outcome, step, input)));
     releaseFreedPorts(outcome, step);
   }
   const transition = compareStates(stack, draft, outcome);
   const inactive = new Set(proposal.inactive);
   const unlisted =
     rollbackTo === undefined ? others.map(({ spec }) => spec.Name).filter((name) => !inactive.has(name)) : [];
-  rejectRenamedWriters(draft, specs, others);
+  yield* rejectRenamedWriters(draft, specs, others);
   requireAuthServices(outcome, specs);
   // Nobody can resolve a conflict for an automatic rollback, which therefore only warns.
-  if (proposal.isAutomatic !== true) rejectRouteConflicts(transition, unlisted);
-  const final = listWarnings(transition, unlisted, actor.context);
+  if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
+  const final = yield* listWarnings(transition, unlisted, actor.context);
   const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
 
-  const services = requested.map((service) => describeService(draft, outcome, service, proposal));
+  const services = yield* mapPausably(requested, (service) => describeService(draft, outcome, service, proposal));
   const Details = [rollbackTo === undefined ? "not in the file" : `not in revision ${rollbackTo}`];
   const changes: readonly StackObjectChange[] = [
     ...services.map(({ change }) => change),

@@ -1,5 +1,6 @@
 import { invalid } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { listRouteReferences } from "../../../../model/http/claims.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.ts";
@@ -29,10 +30,10 @@ interface StoredFiles {
   readonly warnings: string[];
 }
 
-export function storeFiles(draft: Draft, request: DeployRequest, actor: Actor): StoredFiles {
+export function* storeFiles(draft: Draft, request: DeployRequest, actor: Actor): Pausable<StoredFiles> {
   const stored: StoredFiles = { names: new Map(), changes: [], warnings: [] };
   const { id: stack, isResumed } = request;
-  const used = new Set(listServices(draft, stack).flatMap(({ spec }) => listFileKeys(spec)));
+  const used = new Set(yield* flatMapPausably(listServices(draft, stack), ({ spec }) => listFileKeys(spec)));
   const isForeign = ({ spec }: FileRow): boolean => ![stack, ""].includes(getOwner(spec.Labels));
   for (const kind of fileKinds.filter((each) => request[`${each}s`].length > 0)) {
     const families = groupVersions([...draft.all(kind)].filter((row) => isVisibleTo(actor, kind, row)));
@@ -44,6 +45,7 @@ export function storeFiles(draft: Draft, request: DeployRequest, actor: Actor): 
       return inUse ?? equal.findLast((row) => isResumed === true || row === versions.at(-1));
     };
     for (const requested of request[`${kind}s`]) {
+      yield;
       const foreign = families.get(requested.Name)?.find(isForeign);
       const needsCopy = foreign !== undefined && findVersion(requested) === undefined;
       const spec = needsCopy ? { ...requested, Name: `${stack}_${requested.Name}` } : requested;

@@ -1,4 +1,5 @@
 import { getMaximum, omit } from "../../../../base/collections.ts";
+import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
@@ -49,11 +50,12 @@ export class PlanRecorder {
   }
 
   /** Records a state that no revision has produced, so that the next deploy can be rolled back to that state. */
-  recordImport({ success, kept, adopted }: Baseline): PlanContents {
+  *recordImport({ success, kept, adopted }: Baseline): Pausable<PlanContents> {
     const { registryAuths: keptAuths = [], networks: keptNetworks = [] } = success?.plan ?? {};
     // The indexes of the kept services stay valid.
     const registryAuths = [...new Set([...keptAuths, ...listAuths(adopted)])];
-    const recorded = adopted.map(
+    const recorded = yield* mapPausably(
+      adopted,
       ({ spec, composeFile, registryAuth }): PlannedService => ({
         ...this.recordSpec(spec),
         dependsOn: spec.Labels[dependsOnLabel]?.split(",").map((key) => `${this.#stack}_${key}`) ?? [],
@@ -67,7 +69,7 @@ export class PlanRecorder {
     return { services, others: [], reservations: [], steps, networks: [...networks.values()], registryAuths };
   }
 
-  recordRevision(checked: CheckResult, imported: PlanContents | undefined): PlanContents {
+  *recordRevision(checked: CheckResult, imported: PlanContents | undefined): Pausable<PlanContents> {
     const ownedNames = new Set(
       listDeploys(this.#view, this.#stack)
         .flatMap(({ plan }) => [...plan.services, ...plan.others])
@@ -79,7 +81,7 @@ export class PlanRecorder {
     );
     const registryAuths = listAuths(checked.services.map(({ requested }) => requested));
     return {
-      services: checked.services.map((service) => {
+      services: yield* mapPausably(checked.services, (service) => {
         const { Name } = service.after.spec;
         const laterReleases = checked.laterReleases.get(Name);
         return {
@@ -92,7 +94,7 @@ export class PlanRecorder {
         const entry = known.get(name);
         return entry ? omit(entry, ["auth", "before"]) : { name, ...(ownedNames.has(name) && { isOwned: true }) };
       }),
-      reservations: checked.reservations.map((spec) => this.recordSpec(spec)),
+      reservations: yield* mapPausably(checked.reservations, (spec) => this.recordSpec(spec)),
       steps: checked.steps,
       networks: this.#listNetworks([...checked.services.map(({ after }) => after), ...checked.others]),
       registryAuths,

@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { SkeinError } from "../../../../base/error.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
 import type { Command, CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
@@ -69,9 +70,9 @@ export function withSubject<Result>(subject: string, work: () => Result): Result
 }
 
 /** Returns a rejection instead of throwing it. */
-export function attempt<Result>(work: () => Result): Result | SkeinError {
+export function* attempt<Result>(work: Pausable<Result>): Pausable<Result | SkeinError> {
   try {
-    return work();
+    return yield* work;
   } catch (error) {
     if (error instanceof SkeinError) return error;
     throw error;

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
+import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
 import { getIngressSecretNames } from "../../../../model/http/ingress.ts";
@@ -151,15 +152,15 @@ function listNeededFiles(draft: Draft): ReadonlySet<string> {
 }
 
 /** A failed removal is only a warning, because the next deploy tries again. */
-export function removeObjects(
+export function* removeObjects(
   draft: Draft,
   objects: readonly UnusedObject[],
   actor: Actor,
-): { readonly removed: readonly StackObjectChange[]; readonly warnings: readonly string[] } {
+): Pausable<{ readonly removed: readonly StackObjectChange[]; readonly warnings: readonly string[] }> {
   const [removed, warnings]: [StackObjectChange[], string[]] = [[], []];
   for (const { change, command } of objects) {
     const { Kind, Name } = change;
-    const result = attempt(() => executeAs(draft, command, actor));
+    const result = yield* attempt(mapPausably([command], (each) => executeAs(draft, each, actor)));
     const fix = `Deploy with --prune again when the ${Kind} is no longer in use`;
     if (result instanceof SkeinError) warnings.push(`failed to remove ${Kind} ${Name}: ${result.message}. ${fix}`);
     else removed.push(change);

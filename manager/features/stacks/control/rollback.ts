@@ -1,4 +1,5 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
+import { flatMapPausably, mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { getCoveringWildcard } from "../../../../model/http/claims.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
@@ -38,7 +39,7 @@ export interface RollbackRequest extends RequestOptions {
 }
 
 /** Turns a rollback into a request for the target's specs, which is then checked like a deploy by the same user. */
-export function proposeRollback(draft: Draft, request: RollbackRequest, actor: Actor): Proposal {
+export function* proposeRollback(draft: Draft, request: RollbackRequest, actor: Actor): Pausable<Proposal> {
   const { id: stack } = request;
   const target = request.target ?? requireTarget(draft, request);
   const { plan, revision } = target;
@@ -51,7 +52,7 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
   const added = listServices(draft, stack).flatMap(({ spec }) =>
     targetNames.has(spec.Name) || isReservation(spec) ? [] : [spec.Name],
   );
-  const warnings = entries.flatMap((entry) => checkFiles(draft, getSpec(draft, entry), target));
+  const warnings = yield* flatMapPausably(entries, (entry) => checkFiles(draft, getSpec(draft, entry), target));
   const isDefault = request.to === undefined;
   const notes = [
     ...(isDefault ? checkDefaultTarget(draft, deploys, target) : []),
@@ -66,7 +67,7 @@ export function proposeRollback(draft: Draft, request: RollbackRequest, actor: A
   const mayUseAuth =
     actor.author.caller === undefined || (revision.by !== undefined && revision.by === actor.author.by);
   const listSharers = createHostIndex(entries.map((entry) => getSpec(draft, entry)));
-  const services = entries.map((entry): RequestedService => {
+  const services = yield* mapPausably(entries, (entry): RequestedService => {
     const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
     const { spec, warning } = checkAccess(draft, service.spec, listSharers, request);
     if (warning !== undefined) notes.push(`service ${entry.name}: ${warning}`);
@@ -200,13 +201,14 @@ function createHostIndex(specs: readonly ServiceSpec[]): HostIndex {
   );
   return (restored, current) => {
     const hosts = [restored, current].flatMap(listHosts).flatMap((host) => [host, getCoveringWildcard(host) ?? host]);
-    const sharers = new Set(hosts.flatMap((host) => uses.get(host) ?? []).map(({ spec }) => spec));
+    const sharers = new Set<ServiceSpec>();
+    for (const host of new Set(hosts)) for (const { spec } of uses.get(host) ?? []) sharers.add(spec);
     return [...sharers].filter((spec) => spec !== restored);
   };
 }
 
 function listHosts(spec: ServiceSpec): readonly string[] {
-  return getServiceSettings(spec).routes.flatMap(({ hosts }) => hosts);
+  return [...new Set(getServiceSettings(spec).routes.flatMap(({ hosts }) => hosts))];
 }
 
 /** Like the automatic rollback of a service, that of a stack does not make a protected URL public. */

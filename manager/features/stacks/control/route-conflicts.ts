@@ -1,14 +1,19 @@
 import { invalid } from "../../../../base/error.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
 import { getRouteLabel } from "../../../../model/http/route.ts";
-import { type LabeledRoute, listAccessLabels, listLabeledRoutes } from "../../../../model/http/serving-route.ts";
+import { isProtected, listLabeledRoutes } from "../../../../model/http/serving-route.ts";
 import type { SharedSpec } from "../../../../model/service/service.ts";
 import { listRouteConflicts } from "../../../store/routes.ts";
 import type { Transition } from "../warnings/transition.ts";
 
 /** Throws if the proxies would reject a new route after the last step. Each single step tolerates that. */
-export function rejectRouteConflicts({ after: view, changed }: Transition, unlisted: readonly string[]): void {
+export function* rejectRouteConflicts(
+  { after: view, changed }: Transition,
+  unlisted: readonly string[],
+): Pausable<void> {
   const leftovers = new Set(unlisted);
   for (const { name, before, after } of changed) {
+    yield;
     if (after === undefined) continue;
     // A new service has no claims yet, but must not conflict with its own final row.
     const own = before ?? { ...after, spec: { ...after.spec, Labels: {} } };
@@ -25,7 +30,6 @@ export function rejectRouteConflicts({ after: view, changed }: Transition, unlis
 
 /** The proxies prefer a protected route to an older public one. A rejection would leave the URL public. */
 function protectsUrl(spec: SharedSpec, leftover: SharedSpec, conflict: string): boolean {
-  const isProtected = ({ labels, route }: LabeledRoute): boolean => listAccessLabels(labels, route.name).length > 0;
   const own = listLabeledRoutes(spec.Labels).find(({ route }) =>
     conflict.startsWith(`label ${getRouteLabel(route.name, "host")}:`),
   );

@@ -1,6 +1,7 @@
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import type { ServiceId } from "../../../../base/id.ts";
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
@@ -22,13 +23,14 @@ export interface StepInput extends Actor {
 }
 
 /** Executes the commands of one step, and returns their warnings. The check of a request runs the same code. */
-export function applyStep(draft: Draft, step: DeployStep, input: StepInput): readonly string[] {
+export function* applyStep(draft: Draft, step: DeployStep, input: StepInput): Pausable<readonly string[]> {
+  yield;
   if (step.kind === "wait" || step.kind === "verify") return [];
   const remove = (id: ServiceId): readonly string[] => executeAs(draft, { kind: "removeService", id }, input).warnings;
   if (step.kind === "unreserve") {
     const existing = listServices(draft, input.stack).map(({ id, spec }) => ({ id, Spec: spec }));
     const specs = [...input.services.values()].flatMap(({ spec }) => (isReservation(spec) ? [] : [spec]));
-    return listUnusedReservations(existing, specs).flatMap(({ id }) => remove(id));
+    return yield* flatMapPausably(yield* listUnusedReservations(existing, specs), ({ id }) => remove(id));
   }
   return withSubject(`service ${step.name}`, () => {
     const [service, requested] = [findStackService(draft, input.stack, step.name), input.services.get(step.name)];

@@ -1,4 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
@@ -14,20 +15,20 @@ import { putRevision } from "./retention.ts";
 import { proposeRollback } from "./rollback.ts";
 
 /** Accepts a deploy or rollback, and takes its first steps in the same Raft entry. */
-export function submitRevision(
+export function* submitRevision(
   draft: Draft,
   command: Command & { kind: "deployStack" | "rollBackStack" },
   context: Context,
-): CommandResult {
+): Pausable<CommandResult> {
   const { id, requestKey = "" } = command;
   const earlier = listDeploys(draft, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
   if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
   const actor = toActor(command, context);
   const proposal =
-    command.kind === "deployStack" ? proposeDeploy(draft, command) : proposeRollback(draft, command, actor);
-  const { response, isPartial } = admit(draft, proposal, actor);
+    command.kind === "deployStack" ? proposeDeploy(draft, command) : yield* proposeRollback(draft, command, actor);
+  const { response, isPartial } = yield* admit(draft, proposal, actor);
   if (isPartial !== true && command.isDryRun !== true) tagImages(draft, proposal, actor);
-  const hasMore = response.Revision === undefined ? isPartial === true : advance(draft, id, context);
+  const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);
   return { warnings: response.Warnings, stack: response, hasMore };
 }
 

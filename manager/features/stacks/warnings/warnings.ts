@@ -1,3 +1,4 @@
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { getLimitWarnings } from "../../../../model/service/unsupported-limits.ts";
 import type { Context } from "../../../control/context.ts";
 import { checkWithFeatures } from "../../../control/service/service.ts";
@@ -20,11 +21,11 @@ export interface TransitionWarnings {
  * describe an intermediate step, and the way to the final state makes no difference. `unlisted` has the names of the
  * services that a deploy keeps, although its file does not define them.
  */
-export function listWarnings(
+export function* listWarnings(
   transition: Transition,
   unlisted: readonly string[],
   context: Context,
-): TransitionWarnings {
+): Pausable<TransitionWarnings> {
   const data = listAbandonedData(transition);
   const warnings = [
     ...data.map(({ warning }) => warning),
@@ -32,7 +33,9 @@ export function listWarnings(
     ...listRevertedSecrets(transition),
     ...listOverwrittenChanges(transition),
     ...listLeftServices(transition, unlisted),
-    ...withoutMirrored(transition.changed.flatMap((service) => checkFinalSpec(transition, service, context))),
+    ...withoutMirrored(
+      yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
+    ),
   ];
   return { warnings, confirmations: data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])) };
 }

@@ -1,0 +1,51 @@
+import { expect, onTestFinished, test } from "vitest";
+import { getBufferBytes, PartStore } from "./parts.ts";
+
+const mebibyte = 1024 * 1024;
+const body = new Uint8Array(mebibyte);
+const [shop, blog] = [
+  { stack: "shop", user: "ci" },
+  { stack: "blog", user: "ci" },
+];
+const count = async (bodies: readonly Uint8Array[]): Promise<number> => bodies.length;
+
+function createFullStore(): readonly [PartStore, readonly string[]] {
+  const controller = new AbortController();
+  onTestFinished(() => controller.abort());
+  const store = new PartStore(4 * mebibyte, controller.signal);
+  return [store, [1, 2, 3, 4].map(() => store.add(shop, body))];
+}
+
+test("takes a sixteenth of the host's memory, up to 512 MiB", () => {
+  expect([1, 4, 64].map((gibibytes) => getBufferBytes(gibibytes * 1024 * mebibyte) / mebibyte)).toEqual([64, 256, 512]);
+});
+
+test("gives a stack its share when another stack has filled the buffer", async () => {
+  const [store, ids] = createFullStore();
+  expect(() => store.add(shop, body)).toThrow("stack shop is full (4 MiB");
+  const own = [store.add(blog, body), store.add(blog, body)];
+  for (const owner of [shop, blog]) expect(() => store.add(owner, body)).toThrow("is full (2 MiB");
+  expect(await store.use(blog, own, count)).toBe(2);
+  await expect(store.use(shop, ids, count)).rejects.toThrow("send the parts again");
+  // The client's next attempt has the whole buffer.
+  expect(
+    await store.use(
+      shop,
+      ids.map(() => store.add(shop, body)),
+      count,
+    ),
+  ).toBe(4);
+});
+
+test("counts the parts of a deploy until the deploy has ended", async () => {
+  const [store, ids] = createFullStore();
+  await store.use(shop, ids, async () => expect(() => store.add(shop, body)).toThrow("is full"));
+  expect(await store.use(shop, [store.add(shop, body)], count)).toBe(1);
+});
+
+test("keeps a part from other stacks and users", async () => {
+  const [store, ids] = createFullStore();
+  for (const other of [blog, { ...shop, user: "other" }])
+    await expect(store.use(other, ids, count)).rejects.toThrow("does not have part");
+  expect(await store.use(shop, ids, count)).toBe(4);
+});
