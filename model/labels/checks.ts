@@ -32,7 +32,7 @@ const probeKinds = ["http", "tcp", "command"] as const;
 export const checkSettings = [...probeKinds, "interval", "timeout", "retries"] as const;
 type Setting = (typeof checkSettings)[number];
 
-export function getCheckLabel(name: CheckName, setting: Setting): string {
+function getCheckLabel(name: CheckName, setting: Setting): string {
   return `skein.${name}.${setting}`;
 }
 
