@@ -9,7 +9,7 @@ import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
  * and is not visible to containers. Calls that write it must not overlap.
  */
 
-export interface VolumeIdentityFile {
+interface VolumeIdentityFile {
   readonly id: string;
   readonly lastRefresh?: RefreshCount;
 }
