@@ -7,6 +7,8 @@ import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
+import { selectDatabaseCases } from "./database/cases.ts";
+import { databaseRequirements, runDatabase } from "./database/main.ts";
 import { delivery } from "./delivery.ts";
 import { failureRequirements, runFailures, selectFailureRuns } from "./failures/main.ts";
 import { idleCost } from "./idle.ts";
@@ -33,6 +35,7 @@ import { volumeMoves } from "./volumes.ts";
  * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
  * `-- failures [SCENARIO…] [only=skein|swarm]` runs the failure scenarios instead, which create their own labs.
  * `-- one-server [CASE…]` compares a single server with plain containers.
+ * `-- database [CASE…]` measures a replicated database under faults and planned changes.
  */
 
 export interface Row {
@@ -49,7 +52,9 @@ const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
 const failureRuns = parseSuite("failures", selectFailureRuns);
 const oneServerCases = parseSuite("one-server", selectCases);
-const selected = (failureRuns ?? oneServerCases) === undefined ? words.filter((arg) => !arg.includes("=")) : [];
+const databaseCases = parseSuite("database", selectDatabaseCases);
+const selected =
+  (failureRuns ?? oneServerCases ?? databaseCases) === undefined ? words.filter((arg) => !arg.includes("=")) : [];
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
 const commits = words.filter((arg) => arg.startsWith("commit=")).map((arg) => arg.slice("commit=".length));
 const skeinBenchmarks: Benchmarks = [
@@ -82,7 +87,9 @@ if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a pos
 for (const arg of selected) {
   const names = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
-    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures; one-server`);
+    exitWithError(
+      `no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures; one-server; database`,
+    );
 }
 await setUp(steps, [requirements.wg, requirements.wireguard, ...listRequirements()]);
 const images = await steps.step("demo images", buildDemoImages);
@@ -94,6 +101,8 @@ const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.d
 await downAll();
 if (oneServerCases !== undefined)
   process.exitCode = (await runOneServer(oneServerCases, steps).finally(downAll)) ? 0 : 1;
+else if (databaseCases !== undefined)
+  process.exitCode = (await runDatabase(databaseCases, steps).finally(downAll)) ? 0 : 1;
 else if (failureRuns === undefined) await runInSharedLab().finally(downAll);
 else if (!(await runFailures(failureRuns, images, steps))) process.exitCode = 1;
 
@@ -111,6 +120,7 @@ async function runInSharedLab(): Promise<void> {
 
 function listRequirements() {
   if (oneServerCases !== undefined) return oneServerRequirements;
+  if (databaseCases !== undefined) return databaseRequirements;
   if (failureRuns !== undefined) return failureRequirements;
   return [requirements.curl, requirements.h2load, requirements.registry, requirements.restic, requirements.rsync];
 }

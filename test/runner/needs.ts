@@ -68,6 +68,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "rsync",
   ],
   "test/e2e/databases/two-servers.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],
+  "test/e2e/databases/patroni/shop.ts": ["Debian mirror", "postgresql", "restic"],
   "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
   "test/e2e/recovery/reboots.long.ts": ["curl", "haproxy"],
   "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],

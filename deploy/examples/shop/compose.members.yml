@@ -1,0 +1,45 @@
+# Replaces the shop's database with PostgreSQL under Patroni, which survives the loss of any one of three servers.
+#   skein stack deploy -c compose.yml -c compose.members.yml
+services:
+  db: !override
+    build: members
+    command: start-patroni
+    init: true
+    hostname: "db-{{.Task.Slot}}"
+    depends_on: [etcd]
+    secrets: [db_password]
+    networks: [default, election]
+    volumes: [db:/data]
+    stop_grace_period: 1m
+    deploy: { replicas: 3, placement: { max_replicas_per_node: 1 } }
+    x-skein:
+      ready: { http: ":8008/read-only?lag=1MB" }
+      primary: { http: ":8008/primary" }
+      backup:
+        to: offsite
+        schedule: "@daily"
+        keep: 7d/4w/6m
+        command: pg_dump postgres
+        restore-command: >-
+          until pg_isready -q; do sleep 1; done;
+          psql -q -v ON_ERROR_STOP=1 --single-transaction -c 'drop schema public cascade' -c 'create schema public' -f -
+        verify: "@weekly"
+        verify-command: until pg_isready -q; do sleep 1; done; psql -c 'select count(*) from orders'
+
+  # Patroni elects the primary in etcd. etcd has no password, so only the database shares a network with it.
+  etcd:
+    build: members
+    command: start-etcd
+    hostname: "etcd-{{.Task.Slot}}"
+    networks: [election]
+    volumes: [etcd:/data]
+    deploy: { replicas: 3, placement: { max_replicas_per_node: 1 } }
+    x-skein:
+      ready: { http: ":2379/health" }
+
+networks:
+  election:
+
+volumes:
+  db: { name: "{{.Service.Name}}-{{.Task.Slot}}" }
+  etcd: { name: "{{.Service.Name}}-{{.Task.Slot}}" }

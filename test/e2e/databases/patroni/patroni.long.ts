@@ -1,0 +1,74 @@
+import { rmSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { eventually, lab } from "../../harness/cluster.ts";
+import { Shop, servers } from "./shop.ts";
+
+/* Follows the guide to replicated databases with the shop under Patroni: backups, restores and a new server. */
+
+const shop = new Shop(lab);
+const writers = ["https", ...servers];
+const countOrders = async (stack: string, item: string): Promise<string> =>
+  shop.query(await shop.findServer("leader", stack), `select count(*) from orders where item = '${item}'`, stack);
+
+beforeAll(async () => {
+  await lab.down();
+  await shop.prepare();
+  await shop.deploy();
+  shop.startHttpsWriter();
+  await shop.waitUntilComplete();
+  await shop.waitForWrites(writers, Date.now());
+}, 900_000);
+
+afterAll(async () => {
+  shop.stopHttpsWriter();
+  await lab.down();
+});
+
+test("makes one dump of the set, and verifies it", async () => {
+  await shop.query(await shop.findServer("leader"), "insert into orders (item) values ('in-the-backup')");
+  await shop.sh("m1", "skein backup run shop_db");
+  expect((await shop.sh("m1", "skein backup ls -q shop_db")).split("\n")).toHaveLength(1);
+  await shop.sh("m1", "skein backup verify shop_db");
+});
+
+test("restores the dump into a new set, and all its members receive the data", async () => {
+  const files = "-c compose.yml -c compose.members.yml";
+  await shop.sh("m1", `STACK=drill SHOP_HOST=drill.test skein stack deploy --timeout 10m ${files}`);
+  await shop.waitUntilComplete("drill");
+  expect(await countOrders("drill", "in-the-backup")).toBe("0");
+  await shop.sh("m1", "skein backup restore --yes --from shop_db drill_db");
+  for (const host of servers) {
+    const sql = "select count(*) from orders where item = 'in-the-backup'";
+    await expect.poll(() => shop.query(host, sql, "drill"), { timeout: 60_000 }).toBe("1");
+  }
+  await shop.sh("m1", "skein stack rm drill");
+});
+
+test("replaces a server that is lost for good, and loses no order", async () => {
+  const primary = await shop.findServer("leader");
+  // The helpers of this test run on m1.
+  const lost = primary === "m1" ? "m2" : primary;
+  const lostAt = Date.now();
+  await lab.kill(lost);
+  await shop.waitForWrites(["https", "m1"], lostAt + 1_000);
+  await eventually(`${lost} to be down`, async () => {
+    const status = await shop.sh("m1", `skein node inspect -f '{{.Status.State}}' ${lost}`).catch(() => "");
+    return status === "down";
+  });
+  // A second member must not stop meanwhile.
+  await shop.deploy("2", "--detach");
+  await expect.poll(() => shop.sh("m1", "skein service explain shop_etcd"), { timeout: 60_000 }).toMatch(/majority/);
+  await shop.sh("m1", `skein node demote ${lost}; skein node rm --force ${lost}`);
+  const volumes = await shop.sh("m1", `skein volume ls --node ${lost} --format '{{.Name}}'`);
+  expect(volumes).toMatch(/^shop_db-\d$/m);
+  for (const volume of volumes.split("\n")) await shop.sh("m1", `skein volume forget --yes ${volume} --node ${lost}`);
+  for (const name of ["docker", "skein"]) rmSync(`${lab.host(lost).stateDirectory}/${name}`, { recursive: true });
+  await lab.up({ managers: 3, workers: 0, agents: true, images: [] });
+  await shop.deploy("2");
+  await shop.waitUntilComplete();
+  await shop.waitForWrites(writers, Date.now());
+  expect(await shop.query(lost, "select count(*) from orders where item = 'in-the-backup'")).toBe("1");
+  expect((await shop.findLostOrders()).lost).toEqual([]);
+  const members = await shop.sh(lost, "docker exec $(docker ps -q -f name=shop_etcd) etcdctl member list");
+  expect(members.match(/, started, /g)).toHaveLength(3);
+});
