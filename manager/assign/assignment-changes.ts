@@ -53,6 +53,7 @@ export class AssignmentChanges {
   /** The keys of the ingress ports that were removed from the changed services. */
   readonly removedPorts = new Set<string>();
   readonly rows: readonly RowChange[];
+  readonly #visitedStacks = new Set<string>();
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
   readonly #servicesWithTakeover = new Set<ServiceId>();
@@ -94,7 +95,7 @@ export class AssignmentChanges {
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
         this.#collectRouteChange(asId(pair.id), pair.row, pair.before);
-        for (const id of findStackNameReaders(this.#view, pair.row, pair.before)) this.own.add(id);
+        for (const id of findStackNameReaders(this.#view, pair.row, pair.before, this.#visitedStacks)) this.own.add(id);
         return;
       case "task":
         this.#collectTaskChange(pair.row, pair.before);

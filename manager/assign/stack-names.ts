@@ -28,16 +28,22 @@ export function buildStackNames(view: IndexedView, tasks: readonly Task[]): Pick
   return stackNames.length === 0 ? {} : { stackNames };
 }
 
-/** Returns the nodes whose stack names may have changed together with a service. */
+/**
+ * Returns the nodes whose stack names may have changed together with a service. The nodes of `visitedStacks` are left out,
+ * and the service's stacks are added to that set, so that a deploy of many services reads each stack only once.
+ */
 export function findStackNameReaders(
   view: IndexedView,
   row: Service | undefined,
   before: Service | undefined,
+  visitedStacks: Set<string>,
 ): readonly NodeId[] {
   const stacks = new Set([row, before].map((service) => service?.spec.Labels[stackLabel]));
   if (row && before && stacks.size === 1 && getDefinedNames(row).join() === getDefinedNames(before).join()) return [];
-  return [...stacks]
-    .flatMap((stack) => (stack === undefined ? [] : view.find("service", "stack", stack)))
+  const unvisited = [...stacks].filter((stack) => stack !== undefined).filter((stack) => !visitedStacks.has(stack));
+  for (const stack of unvisited) visitedStacks.add(stack);
+  return unvisited
+    .flatMap((stack) => view.find("service", "stack", stack))
     .concat(row && before ? [row] : [])
     .flatMap(({ id }) => [...view.tasksOfService(id)].flatMap(({ nodeId }) => nodeId ?? []));
 }

@@ -58,9 +58,8 @@ type SecretOrConfigContent = {
 };
 
 export function isSameContent(existing: SecretOrConfigContent, requested: SecretOrConfigContent): boolean {
-  const serializeContent = ({ Driver, Templating, Data }: SecretOrConfigContent): string =>
-    JSON.stringify([Driver, Templating, Data]);
-  return serializeContent(existing) === serializeContent(requested);
+  const serialize = ({ Driver, Templating }: SecretOrConfigContent): string => JSON.stringify([Driver, Templating]);
+  return existing.Data === requested.Data && serialize(existing) === serialize(requested);
 }
 
 function relabel(draft: Draft, kind: SecretOrConfigKind, { id, spec }: Secret | Config, labels: Labels): void {

@@ -2,6 +2,7 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
+import { complete, type Pausable } from "../../base/pausable.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { isIsolated } from "../../model/node/isolation.ts";
 import { findOperatedService } from "../../model/operation/operation.ts";
@@ -63,6 +64,11 @@ export interface PlanOptions {
  * nodes and services that could not be planned.
  */
 export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Instant } {
+  return complete(planPausably(draft, options));
+}
+
+/** Like `plan`, for a caller that must not block the event loop. It can be paused after each pass over a service's tasks. */
+export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ readonly wakeAt: Instant }> {
   const cache = options.cache ?? new PlanCache();
   const dirty = options.cache === undefined ? "everything" : options.dirty;
   const due = cache.dueTimes.due(options.now);
@@ -86,22 +92,24 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
       errors.add("node", nodeId, error);
     }
   }
-  const serviceResults = scope.services.flatMap((id) => {
+  const serviceResults: (ServiceResult & { readonly id: ServiceId })[] = [];
+  for (const id of scope.services) {
     try {
-      return [{ id, ...reconcileService(draft, id, cycle) }];
+      serviceResults.push({ id, ...(yield* reconcileService(draft, id, cycle)) });
     } catch (error) {
       errors.add("service", id, error);
-      return [];
     }
-  });
+  }
   errors.check();
   for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
+    yield;
     cache.schedule("place", "", placePendingTasks(draft, cycle) ? never : options.now);
     for (const id of [...findNewlyBlockedServices(draft), ...findRepairableSets(draft), ...listWaitingRollouts(draft)])
       cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of serviceResults) {
+    yield;
     try {
       if (isSeen) reap(draft, id, rest, { cache, cycle });
     } catch (error) {
@@ -165,12 +173,13 @@ interface ServiceResult {
 }
 
 /** Reconciles one service until it converges. */
-function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): ServiceResult {
+function* reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Pausable<ServiceResult> {
   const unfinishedResult = { wakeAt: cycle.now, isSeen: true };
   // Check the budget before reading any tasks. Otherwise a cycle with an exhausted budget would still read every
   // service that it postpones.
   if (!cycle.budget.canReconcileMore()) return { ...unfinishedResult, isSeen: false };
   for (let pass = 0; pass < maxPasses; pass += 1) {
+    yield;
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = getRequestedService(
@@ -191,7 +200,9 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;
     if (update.actions.length > 0) continue;
     const servingService = getServingService(service);
+    yield;
     const result = reconcile(draft, servingService, dirty, context);
+    yield;
     if (!applyActions(draft, servingService, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;

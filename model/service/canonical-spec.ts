@@ -13,6 +13,9 @@ export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
 
 /** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
 export function producesSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  const [{ Image: pinned }, { Image }] = [before.TaskTemplate.ContainerSpec, after.TaskTemplate.ContainerSpec];
+  // Most updates change the image, and normalizing a large spec is slow.
+  if (normalizeImageName(Image) !== normalizeImageName(pinned) && !isUnpinnedFormOf(Image, pinned)) return false;
   return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
 }
 
@@ -118,7 +121,7 @@ function normalizeContainerSpec(spec: ContainerSpec): object {
     ...spec,
     // If an environment variable is set twice, the last value wins. The sort is stable, so duplicate names keep their
     // order.
-    Env: Env.toSorted((left, right) => compare(getEnvName(left), getEnvName(right))),
+    Env: sortBy(Env, getEnvName),
     // `Consistency` has no effect on Linux, and Docker Swarm does not store it.
     Mounts: sortList(Mounts?.map((mount) => ({ ...mount, Consistency: undefined }))),
     Secrets: sortList(Secrets),
@@ -157,7 +160,14 @@ function getEnvName(variable: string): string {
 }
 
 function sortList(items: readonly unknown[] = []): readonly unknown[] {
-  return items.toSorted((left, right) => compare(toCanonicalJson(left), toCanonicalJson(right)));
+  return sortBy(items, toCanonicalJson);
+}
+
+/** Computes each key only once. */
+function sortBy<Item>(items: readonly Item[], getKey: (item: Item) => string): readonly Item[] {
+  if (items.length < 2) return [...items];
+  const keyed = items.map((item) => ({ item, key: getKey(item) }));
+  return keyed.sort((left, right) => compare(left.key, right.key)).map(({ item }) => item);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { getErrorMessage } from "../../base/error.ts";
+import { times } from "../../base/limit.ts";
 import { Leader, type Timer } from "./stall/leader.ts";
 import { type RequestKind, requestKinds } from "./stall/requests.ts";
 
@@ -13,6 +14,8 @@ const words = args.filter((arg) => arg !== "clock=cpu");
 const kinds = requestKinds.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
 const now: Timer = args.includes("clock=cpu") ? readCpuMs : () => performance.now();
 
+// On a busy host, a request would otherwise time out before its work has been measured.
+if (now === readCpuMs) Object.assign(times, { requestMs: 600_000 });
 if (kinds.length === 0) {
   console.error(`skein: no kind of request matches; available: ${requestKinds.map(({ name }) => name).join("; ")}`);
   process.exit(1);

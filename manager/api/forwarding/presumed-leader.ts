@@ -1,5 +1,6 @@
 import type { ManagerBackend, NodeBackend, PresumedLeader } from "../backend.ts";
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
+import { prepareJson } from "../http/body.ts";
 
 /**
  * Runs a write on this node if the node considers itself the leader. The usual quorum check is skipped, because the
@@ -16,6 +17,7 @@ export async function writeOnPresumedLeader(
 ): Promise<ApiResponse | undefined> {
   const leader = call.method === "GET" || call.method === "HEAD" ? undefined : node.presumedLeader();
   if (leader === undefined) return undefined;
+  await prepareJson(call);
   const tracker = new SubmitTracker(leader);
   const isLeadershipConfirmed = async (): Promise<boolean> =>
     tracker.hasSubmitted || (await leader.confirm(call.signal));

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
@@ -6,6 +7,8 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { NotLeaderError, OutcomeUnknownError, QueueFullError } from "../../../raft/io/errors.ts";
+import type { CommandDefinition } from "../../control/commands/definition.ts";
+import { execute } from "../../control/control.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { decodeEntry, encodeEntry } from "../../store/codec.ts";
 import { Store } from "../store.ts";
@@ -412,6 +415,65 @@ describe("the input queue", () => {
     await first;
     await loop.submit(secret("s1"), signal);
     expect([...quorum.store.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["s0", "s1"]);
+  });
+});
+
+describe("a long planning cycle", () => {
+  let attempts: number;
+
+  /** Resolves during a pause of a command that writes the secret "first", pauses, and then writes the secret "last". */
+  async function startLongCommand(): Promise<{ readonly result: Promise<unknown> }> {
+    loop.stop();
+    await run;
+    let elapsedMs = 0;
+    const paused = Promise.withResolvers<void>();
+    attempts = 0;
+    const long: CommandDefinition<Command> = {
+      access: "admin",
+      audit: "none",
+      *apply(draft, _, context) {
+        attempts += 1;
+        execute(draft, secret("first"), context);
+        paused.resolve();
+        for (let pause = 0; pause < 3; pause += 1) {
+          elapsedMs += 50;
+          yield;
+        }
+        return execute(draft, secret("last"), context);
+      },
+    };
+    const features = [...managerFeatures, { commands: { long } }];
+    loop = getLoop({ features, clock: { ...realClock, monotonic: () => realClock.monotonic() + elapsedMs } });
+    run = loop.run();
+    const result = loop.submit({ kind: "long" } as unknown as Command, signal); // Only this test defines the command.
+    await paused.promise;
+    return { result };
+  }
+
+  const listSecrets = (): readonly string[] => [...quorum.store.state.secrets()].map(({ spec }) => spec.Name);
+
+  test("lets the event loop run, but no other command", async () => {
+    const { result } = await startLongCommand();
+    const rival = loop.submit(secret("last"), signal).catch(String);
+    await setImmediate();
+    expect(listSecrets()).toEqual([]);
+    await result;
+    expect(await rival).toContain("last already exists");
+    expect([listSecrets(), attempts]).toEqual([["first", "last"], 1]);
+  });
+
+  test("writes nothing if the leadership ends during a pause", async () => {
+    const { result } = await startLongCommand();
+    loop.stop();
+    await expect(result).rejects.toMatchObject({ code: "NO_LEADER" });
+    expect(listSecrets()).toEqual([]);
+  });
+
+  test("starts again if the state changes during a pause", async () => {
+    const { result } = await startLongCommand();
+    await quorum.port.propose(encodeEntry(1, []));
+    await result;
+    expect([listSecrets(), attempts]).toEqual([["first", "last"], 2]);
   });
 });
 

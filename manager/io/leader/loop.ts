@@ -318,7 +318,7 @@ export class LeaderLoop {
   async #runCycle(dequeuedInputs: readonly QueuedInput[], now: Instant): Promise<void> {
     const { store, log } = this.#options;
     const inputs = dequeuedInputs.map(({ input }) => input);
-    const plan = (draft: Draft): Instant => this.#planner.plan(draft, { now, mint: this.#generateId });
+    const plan = (draft: Draft): Pausable<Instant> => this.#planner.plan(draft, { now, mint: this.#generateId });
     const context = {
       now,
       mint: this.#generateId,

@@ -40,7 +40,7 @@ export interface CycleOptions {
    * Writes all changes that result from the inputs to `draft`. Returns the time of the next planning cycle. May throw
    * UnplannableError.
    */
-  readonly plan: (draft: Draft) => Instant;
+  readonly plan: (draft: Draft) => Instant | Pausable<Instant>;
   /** Quarantines the nodes and services that the error identifies, so that the planner skips them. */
   readonly quarantine: (error: UnplannableError) => void;
   /** Called on an internal error. The input that caused the error is discarded, and the cluster keeps running. */
@@ -152,7 +152,8 @@ function* attemptCycle(
   if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
   if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
   const inputChanges = draft.changes();
-  const wakeAt = plan(draft);
+  const planned = plan(draft);
+  const wakeAt = typeof planned === "number" ? planned : yield* planned;
   yield;
   const changes = draft.changes();
   if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };

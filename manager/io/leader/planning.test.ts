@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { complete } from "../../../base/pausable.ts";
 import { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -13,7 +14,7 @@ test("suspends planning temporarily when the cause of an error cannot be identif
   const changesAt = (now: number): readonly number[] => {
     const draft = createDraft(world.state);
     for (const { id } of world.state.tasks()) draft.drop("task", id);
-    const wakeAt = planning.plan(draft, { now, mint: world.mint });
+    const wakeAt = complete(planning.plan(draft, { now, mint: world.mint }));
     planning.markCommitted();
     return [[...draft.tasks()].length, wakeAt];
   };

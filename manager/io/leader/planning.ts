@@ -1,9 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import type { Id } from "../../../base/id.ts";
+import type { Pausable } from "../../../base/pausable.ts";
 import { findFaultyRows } from "../../plan/fault/faulty-rows.ts";
 import type { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { PlanCache } from "../../plan/index/plan-cache.ts";
-import { type DirtySet, plan } from "../../plan/plan.ts";
+import { type DirtySet, planPausably } from "../../plan/plan.ts";
 import { Quarantine } from "../../plan/quarantine/quarantine.ts";
 import type { Draft } from "../../store/draft.ts";
 
@@ -32,7 +33,10 @@ export class IncrementalPlanner {
    * Runs the planner on the uncommitted changes in `draft`, and writes the results to `draft`. Returns the time of the
    * next planning cycle. Throws UnplannableError.
    */
-  plan(draft: Draft, options: { readonly now: Instant; readonly mint: <Kind extends string>() => Id<Kind> }): Instant {
+  *plan(
+    draft: Draft,
+    options: { readonly now: Instant; readonly mint: <Kind extends string>() => Id<Kind> },
+  ): Pausable<Instant> {
     const { now } = options;
     if (draft.cluster() === undefined) return never;
     if (this.#suspension !== undefined && now < this.#suspension.until) return this.#suspension.until;
@@ -44,7 +48,7 @@ export class IncrementalPlanner {
       // the cache updates of that plan.
       if (this.#isPlanPending) this.#cache.undo();
       this.#isPlanPending = true;
-      const { wakeAt } = plan(maskedDraft, { ...options, dirty: this.#dirty, cache: this.#cache });
+      const { wakeAt } = yield* planPausably(maskedDraft, { ...options, dirty: this.#dirty, cache: this.#cache });
       if (this.#dirty === "everything") this.#quarantine.writeReasons(draft);
       return Math.min(wakeAt, this.#quarantine.next);
     } catch (error) {

@@ -60,7 +60,7 @@ export class Leader {
    */
   #takeEntry(inputs: readonly Input[]): number {
     const context = this.#context();
-    const plan = (draft: Draft): number => this.#planning.plan(draft, context);
+    const plan = (draft: Draft): number => complete(this.#planning.plan(draft, context));
     const rethrow = (error: unknown): never => {
       throw error;
     };
@@ -83,7 +83,7 @@ export class Leader {
   #takeRows(): number {
     const { state } = this.#store;
     const draft = createDraft(state);
-    this.wakeAt = this.#planning.plan(draft, this.#context());
+    this.wakeAt = complete(this.#planning.plan(draft, this.#context()));
     const changes = draft.changes();
     if (changes.length > 0) apply(state, { index: state.index + 1, nowMs: this.now, changes });
     return 0;

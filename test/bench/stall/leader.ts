@@ -61,16 +61,17 @@ export class Leader {
     return promise;
   }
 
-  async waitForRevision(path: string): Promise<void> {
-    while ((await this.send(this.#step, "GET", path)).includes('"State":"deploying"')) await setTimeout(500);
+  /** Repeats a request while its response contains the text. */
+  async pollWhile(path: string, text: string): Promise<void> {
+    while ((await this.send(this.#step, "GET", path)).includes(text)) await setTimeout(500);
   }
 
   /** Waits for the planner's and the controllers' work that follows a request. */
   async waitUntilIdle(): Promise<void> {
-    for (let utilization = 1; utilization > 0.5; ) {
+    for (let idleChecks = 0; idleChecks < 3; ) {
       const before = performance.eventLoopUtilization();
       await setTimeout(200);
-      ({ utilization } = performance.eventLoopUtilization(before));
+      idleChecks = performance.eventLoopUtilization(before).utilization < 0.2 ? idleChecks + 1 : 0;
     }
   }
 }

@@ -63,9 +63,9 @@ function stack(name: string, limit: number, getOptions: (index: number) => Servi
         ...options,
       });
     await deploy("deploy", 1);
-    await leader.waitForRevision(`${stackPath}/revisions`);
+    await leader.pollWhile(`${stackPath}/revisions`, '"State":"deploying"');
     await deploy("update", 2);
-    await leader.waitForRevision(`${stackPath}/revisions`);
+    await leader.pollWhile(`${stackPath}/revisions`, '"State":"deploying"');
     await leader.send("rollback", "POST", `${stackPath}/rollback`, { To: 1, DryRun: true });
     await leader.send("progress", "GET", `${stackPath}/revisions/2`);
     await leader.send("export", "GET", `${stackPath}/revisions/2/specs`);
@@ -83,6 +83,15 @@ function dryRun(name: string, limit: number, getOptions: (index: number) => Serv
     });
   };
   return { name: `Dry run: ${name}`, limit, send };
+}
+
+function releaseUpdate(limit: number): RequestKind {
+  const send = async (leader: Leader, count: number): Promise<void> => {
+    await leader.send("deploy", "POST", `${stackPath}/deploy`, { Services: toServices(count, 1, () => ({})) });
+    const Services = toServices(count, 2, () => ({ labels: { "skein.release.command": "true" } }));
+    await leader.send("dry run", "POST", `${stackPath}/deploy`, { Services, DryRun: true });
+  };
+  return { name: "Dry run: updates with release commands of one image", limit, send };
 }
 
 function service(name: string, limit: number, getOptions: (count: number) => ServiceOptions): RequestKind {
@@ -131,6 +140,8 @@ export const requestKinds: readonly RequestKind[] = [
     labels: { "skein.release.command": "true" },
   })),
   dryRun("services with 32 protected paths on 100 hosts", 200, (index) => toRoutes(index, 32, hosts)),
+  releaseUpdate(300),
+  stack("Stack: services with 32 protected paths on 100 hosts", 50, (index) => toRoutes(index, 32, hosts)),
   stack("Stack: services", 1_000, () => ({})),
   stack("Stack: services with a host each", 1_000, (index) => toRoutes(0, 1, [`shop${index}.example.test`])),
   stack("Stack: services with a protected path on one host", 1_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),

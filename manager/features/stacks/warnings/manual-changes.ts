@@ -1,3 +1,4 @@
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
@@ -16,16 +17,16 @@ import { toRecordedSpec } from "../recorded-spec.ts";
 import type { Transition } from "./transition.ts";
 
 /** Names each live setting that no deploy has written, and that the revision overwrites. */
-export function listOverwrittenChanges({
+export function* listOverwrittenChanges({
   stack,
   before: view,
   after: outcome,
   changed,
-}: Transition): readonly string[] {
+}: Transition): Pausable<readonly string[]> {
   const versionsByName = listDeployedVersions(view, stack);
   // An unfinished first deploy may not have created a service yet.
   const removed = new Set(findLastSuccess(view, stack) && listRecentVersions(view, stack).removed);
-  return changed.flatMap(({ name, before, after }) => {
+  return yield* flatMapPausably(changed, ({ name, before, after }) => {
     if (after === undefined) return [];
     const prefix = `the revision undoes a manual change: service ${name}`;
     if (before === undefined) return removed.has(name) ? [`${prefix} was removed`] : [];

@@ -1,3 +1,4 @@
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { accessKeys, getRouteLabel, parseStoredRoutes } from "../../../../model/http/route.ts";
 import { getNodeVolumeSources } from "../../../../model/labels/volume-affinity.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -5,20 +6,28 @@ import { listRemovedSettings, listSettings } from "../../../../model/stack/remov
 import type { Transition } from "./transition.ts";
 
 /** Names the routes, access restrictions, backups, standby copies and release commands that the stack loses. */
-export function listLostSettings({ services, changed }: Transition): readonly string[] {
-  const kept = new Set(
-    services.flatMap(({ after }) =>
-      after === undefined
-        ? []
-        : listSettings(after.spec.Labels).flatMap((setting) => listSubjects(after.spec, setting)),
-    ),
+export function* listLostSettings({ services, changed }: Transition): Pausable<readonly string[]> {
+  const losses = yield* flatMapPausably(changed, ({ name, before, after }) =>
+    before === undefined
+      ? []
+      : [{ name, before, after, removed: listRemovedSettings(before.spec.Labels, after?.spec.Labels ?? {}) }],
   );
-  return changed.flatMap(({ name, before, after }) => {
-    if (before === undefined) return [];
-    const lost = listRemovedSettings(before.spec.Labels, after?.spec.Labels ?? {}).filter((setting) => {
+  // A stack can have a million URLs, so only the subjects of removed settings are collected.
+  const unserved = new Set<string>();
+  for (const { before, removed } of losses) {
+    for (const setting of removed) for (const subject of listSubjects(before.spec, setting)) unserved.add(subject);
+    yield;
+  }
+  for (const { spec } of unserved.size === 0 ? [] : services.flatMap(({ after }) => after ?? [])) {
+    for (const setting of listSettings(spec.Labels))
+      for (const subject of listSubjects(spec, setting)) unserved.delete(subject);
+    yield;
+  }
+  return yield* flatMapPausably(losses, ({ name, before, after, removed }) => {
+    const lost = removed.filter((setting) => {
       if (!/^(route |backups|standby)/.test(setting)) return after !== undefined;
       const subjects = listSubjects(before.spec, setting);
-      return subjects.length === 0 || subjects.some((subject) => !kept.has(subject));
+      return subjects.length === 0 || subjects.some((subject) => unserved.has(subject));
     });
     return [...lost, ...(after === undefined ? [] : listLostRestrictions(before.spec, after.spec))].map(
       (setting) => `Removing ${setting} from service ${name}`,

@@ -29,9 +29,9 @@ export function* listWarnings(
   const data = listAbandonedData(transition);
   const warnings = [
     ...data.map(({ warning }) => warning),
-    ...listLostSettings(transition),
+    ...(yield* listLostSettings(transition)),
     ...listRevertedSecrets(transition),
-    ...listOverwrittenChanges(transition),
+    ...(yield* listOverwrittenChanges(transition)),
     ...listLeftServices(transition, unlisted),
     ...withoutMirrored(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),

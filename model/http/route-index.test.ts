@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { RouteIndex } from "./route-index.ts";
+import {
+  findServingRoute,
+  isLessRestricted,
+  type LabeledRoute,
+  listLabeledRoutes,
+  listWeakenedUrls,
+} from "./serving-route.ts";
+
+const paths = ["/", "/a", "/A/b", "/ab"];
+const urls = ["a.test", "b.test", "*.test", "a.other"].flatMap((host) =>
+  [...paths, "/a/b/c"].map((path) => ({ host, path })),
+);
+
+function createRoute(host: string, path: string, isProtected: boolean): readonly LabeledRoute[] {
+  const settings = { host, path, port: "80", ...(isProtected && { allow: "10.0.0.0/8" }) };
+  return listLabeledRoutes(
+    Object.fromEntries(Object.entries(settings).map(([key, value]) => [`skein.http.${key}`, value])),
+  );
+}
+
+function listCandidates(isProtected: boolean): readonly LabeledRoute[] {
+  return ["a.test", "*.test", "a.test,b.test"].flatMap((host) =>
+    paths.flatMap((path) => createRoute(host, path, isProtected)),
+  );
+}
+
+const [protectedRoutes, publicRoutes] = [listCandidates(true), listCandidates(false)];
+
+test("selects the same route as a scan, and prefers a protected route to an equal one", () => {
+  for (const first of publicRoutes)
+    for (const second of protectedRoutes) {
+      const index = new RouteIndex([first, second]);
+      const expected = urls.map(({ host, path }) => findServingRoute([second.route, first.route], host, path));
+      expect(urls.map(({ host, path }) => index.find(host, path)?.route)).toEqual(expected);
+      expect(urls.map(({ host, path }) => index.listMatches(host, path)[0]?.route)).toEqual(expected);
+    }
+});
+
+test("reports a weakened URL exactly if a scan of all URLs finds one", () => {
+  const check = (before: LabeledRoute[], after: LabeledRoute[], others: LabeledRoute[]): void => {
+    const [old, updated] = [new RouteIndex([...before, ...others]), new RouteIndex([...after, ...others])];
+    const isWeakened = urls.some(({ host, path }) => {
+      const [source, fallback] = [old.find(host, path), updated.find(host, path)];
+      return source !== undefined && fallback !== undefined && isLessRestricted(fallback, source);
+    });
+    expect(listWeakenedUrls(before, after, others).length > 0).toBe(isWeakened);
+  };
+  for (const guarded of protectedRoutes)
+    for (const open of publicRoutes) {
+      check([guarded], [open], []);
+      check([guarded], [], [open]);
+      check([], [open], [guarded]);
+    }
+});
