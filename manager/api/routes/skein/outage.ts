@@ -5,7 +5,6 @@ import { getMinAvailable, minAvailableLabel } from "../../../../model/labels/min
 import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
-import { isVoter } from "../../../../model/node/voter.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { loadManagerFeatures } from "../../../features/registry.ts";
 import type { ManagerBackend } from "../../backend.ts";
@@ -27,8 +26,8 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
-  const voters = [...view.nodes()].filter(isVoter);
-  const remainingVoterCount = voters.filter(({ id }) => id !== node.id && states.get(id)?.reachable).length;
+  const voters = [...states.keys()].filter((id) => view.node(id)?.manager?.isNonVoter !== true);
+  const remainingVoterCount = voters.filter((id) => id !== node.id && states.get(id)?.reachable).length;
   const unhealthyManagers = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
     .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
@@ -36,7 +35,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     NodeID: node.id,
     Hostname: getHostname(node),
     ...(isDrain && { Drain: true }),
-    KeepsMajority: isDrain || !isVoter(node) || remainingVoterCount * 2 > voters.length,
+    KeepsMajority: isDrain || !voters.includes(node.id) || remainingVoterCount * 2 > voters.length,
     ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
     Services: manager
       .outage(node.id, isDrain ? "drain" : "failure")
